@@ -24,6 +24,24 @@ _CODES = {
 _FAILED_HANDSHAKE = re.compile(
     "(ssl|tls) handshake failed|is not in peer certificate|hostname verification", re.IGNORECASE
 )
+# The master's hints name options of `reeve submit`. Other options are for operators, who have only the command line.
+_SETTINGS = {
+    "--allow-pending": "allow_pending=True",
+    "--constraint": "constraints",
+    "--id": "id",
+    "--nodes": "nodes",
+    "--notify": "notify",
+    "--open": "open=True",
+    "--output": "outputs",
+    "--overlap": "overlap",
+    "--param": "params",
+    "--rerun": "rerun",
+    "--resume": "resume",
+    "--same-rack": "same_rack",
+    "--time": "time_limit",
+}
+# A whole command stays as it is. An option with a key as its alternative is left out.
+_OPTION = re.compile(r'`[^`]*`|--[a-z-]+( or (?="))?')
 
 
 class ReeveError(Exception):
@@ -90,7 +108,18 @@ def parse_status(error: grpc.RpcError) -> ReeveError:
             hint = "check that the address and the login belong to the same cluster, and that the clocks are right"
         else:
             message = f"cannot reach the master: {message}"
-    return ReeveError(code, message, field, hint)
+    return ReeveError(code, message, field, reword_hint(hint))
+
+
+def reword_hint(hint: str) -> str:
+    """Replaces the options in a hint of the master with the settings of this package."""
+
+    def replace(option: re.Match[str]) -> str:
+        if option[0] in _SETTINGS:
+            return f"`{_SETTINGS[option[0]]}`"
+        return "" if option[1] else option[0]
+
+    return _OPTION.sub(replace, hint)
 
 
 def _kind(status: grpc.StatusCode) -> type[ReeveError]:

@@ -20,7 +20,7 @@ from .client.spec import TaskSpec, duration, encode_framework_task, texts
 from .client.status import encode_word
 from .cluster import Cluster
 from .demands import DemandLog
-from .errors import FrameworkGone, ReeveError, SessionEnded
+from .errors import FrameworkGone, ReeveError, SessionEnded, reword_hint
 from .mailbox import Mailbox
 from .masters import Masters
 from .model import Demand, FileLocation, InverseOffer, Offer, Update
@@ -356,7 +356,7 @@ class Framework:
         finally:
             del self._unanswered[request.serial]
         if reply.HasField("error"):
-            raise ReeveError(reply.error.code, reply.error.message, reply.error.field, reply.error.hint)
+            raise ReeveError(reply.error.code, reply.error.message, reply.error.field, reword_hint(reply.error.hint))
         return reply
 
     def _answer(self, reply: pb.SessionReply) -> None:

@@ -138,7 +138,7 @@ class Executor(RemoteExecutor):
         return shlex.quote(script)
 
     def _report_rejection(self, rejected: SubmittedJobInfo, error: "reeve.ReeveError") -> None:
-        cause = str(error).removeprefix("tasks[0].").replace("--allow-pending", "--reeve-allow-pending")
+        cause = str(error).removeprefix("tasks[0].").replace("`allow_pending=True`", "--reeve-allow-pending")
         if "memory" in cause and "--max-stored" not in cause and rejected.job.resources.get("mem_mb"):
             cause += f"\nThe request includes {self._overhead_mb} MB for Snakemake itself (--reeve-overhead-mb)."
         self._report_failure(rejected, f"Reeve rejected the task: {cause}")

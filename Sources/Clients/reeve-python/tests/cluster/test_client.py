@@ -30,6 +30,7 @@ from reeve_scheduler import (
     Signal,
     TaskSpec,
 )
+from reeve_scheduler.errors import reword_hint
 
 GATE = "until [ -e gate ]; do sleep 0.05; done"
 
@@ -210,6 +211,17 @@ def test_errors_have_code_field_and_hint(client: Client) -> None:
     assert used.value.code == "conflict"
     with pytest.raises(ReeveError, match="has several tasks"):
         client.logs(job)
+
+
+def test_hints_name_settings_instead_of_options(client: Client) -> None:
+    with pytest.raises(ReeveError, match=r"to wait for such a node, use `allow_pending=True`$"):
+        client.submit(["true"], cpus=999)
+    with pytest.raises(ReeveError, match=r"hint: submit a job with `open=True` to add"):
+        client.add_tasks(client.submit(["true"]), [TaskSpec("late", ["true"])])
+    with pytest.raises(ReeveError, match=r'hint: add one with "values"$'):
+        client.submit(["echo", "%{value}"])
+    hint = "run `reeve submit --open`, or raise --max-stored"
+    assert reword_hint(hint) == hint
 
 
 def test_run_and_wait_report_a_repeat(client: Client, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
