@@ -118,6 +118,9 @@ def check_privacy(system):
 def block(gpus):
     import own_module
 
+    inherited = subprocess.check_output(["reeve", "run", "--env-all", "--sandbox", "--", "env"], text=True)
+    assert "MARK=" in inherited
+    assert not re.findall("^(RAY_AUTH_TOKEN|RAY_USAGE_STATS_ENABLED|SPARK_LOCAL_IP|SPARK_DAEMON_JAVA_OPTS)=", inherited, re.MULTILINE)
     (directory / "started").touch()
     wait_for((directory / "continue").exists)
     return len(gpus), own_module.VALUE, os.environ["MARK"]

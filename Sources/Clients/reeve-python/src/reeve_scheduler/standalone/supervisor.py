@@ -25,6 +25,16 @@ _POLL_SECONDS = 0.5
 _LINE_BYTES_MAX = 16 << 20
 
 
+def _environment(variables: dict[str, str], plan: Plan) -> dict[str, str]:
+    """Adds a daemon's variables to those of this process. Their marks keep them from the jobs that its tasks submit."""
+    marks = os.environ.get("REEVE_GENERATED", "").split()
+    for name, value in variables.items():
+        # GeneratedVariables.swift describes the marks. None of them can select a part of PYTHONPATH.
+        if value != os.environ.get(name) and name != "PYTHONPATH":
+            marks.append(name if " " in value or value == plan.secret else f"{name}:{value}")
+    return os.environ | variables | {"REEVE_GENERATED": " ".join(marks)}
+
+
 async def _supervise(name: str, directory: Path) -> str | None:
     """Returns the reason of a failure. `None`: the daemon has retired, or the cluster is gone."""
     context = tls.context(os.environ.pop(CREDENTIAL_VARIABLE), is_server=False)
@@ -41,7 +51,7 @@ async def _supervise(name: str, directory: Path) -> str | None:
     host = writer.get_extra_info("sockname" if plan.head else "peername")[0]
     daemon = (RayDaemon if plan.package == "ray" else SparkDaemon)(plan, host, directory)
     process = await asyncio.create_subprocess_exec(
-        *daemon.command, env=os.environ | daemon.env, stdout=asyncio.subprocess.PIPE, limit=_LINE_BYTES_MAX
+        *daemon.command, env=_environment(daemon.env, plan), stdout=asyncio.subprocess.PIPE, limit=_LINE_BYTES_MAX
     )
     is_retiring = False
 
