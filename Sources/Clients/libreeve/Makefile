@@ -31,7 +31,7 @@ PROTOS = $(addprefix reeve/api/v1/,analysis channel common file_service framewor
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h)
 
-SOURCES = client cluster configuration connection file_calls incoming inside job_calls login messages method_calls news offers outbox requests session stream tasks unix_socket upload
+SOURCES = client cluster configuration connection file_calls incoming inside job_calls login masters messages method_calls news offers outbox requests session stream tasks unix_socket upload
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 

@@ -3,6 +3,7 @@
 
 #include <grpc/slice.h>
 #include <grpc/support/alloc.h>
+#include <grpc/support/string_util.h>
 #include <grpc/support/time.h>
 #include <pthread.h>
 #include <signal.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "masters.h"
 #include "stream.h"
 
 #define SECOND INT64_C(1000000)
@@ -144,7 +146,8 @@ static int judge_end(reeve_client *client, const struct call *call, const struct
 
 /// Makes the call at one address.
 static int call_once(reeve_client *client, struct call *call, const char *id, grpc_slice request, struct attempt *attempt) {
-  const char *address = client->cluster.addresses[client->address];
+  // The list can change during the call, also through calls of a callback.
+  char *address = gpr_strdup(client->cluster.addresses[client->address]);
   struct stream stream;
   stream_create(&stream);
   stream.ping_millis = PING_MILLIS_FIRST << client->expired_pings;
@@ -168,11 +171,13 @@ static int call_once(reeve_client *client, struct call *call, const char *id, gr
     }
     stream_receive(&stream);
   }
+  if (masters_learn(&client->cluster, address, stream.masters)) client->address = 0;
   if (status == 0) status = judge_end(client, call, &stream, address, attempt);
   if (status == REEVE_STOPPED) client_fail(client, status, "the callback has stopped the call");
   stream_shut_down(&stream);
   while (stream_settle(&stream, stream_next(&stream, INT64_MAX)) != STREAM_SHUT_DOWN) continue;
   stream_destroy(&stream);
+  gpr_free(address);
   return status;
 }
 

@@ -308,26 +308,36 @@ static int use_defaults(struct cluster *cluster, const char *addresses, char *wh
   return result;
 }
 
-/// Takes the masters that commands or Python programs of this user have learned. They include the given ones.
-static void use_learned_addresses(struct cluster *cluster) {
-  char given[201] = "", ignored[512], *installed = installed_login_path(), *path = NULL;
+char *cluster_list_addresses(const struct cluster *cluster) {
+  char *list = gpr_strdup("");
   for (size_t i = 0; i < cluster->address_count; i++) {
-    size_t length = strlen(given);
-    snprintf(given + length, sizeof given - length, "%s%s", i == 0 ? "" : ",", cluster->addresses[i]);
+    char *start = list;
+    gpr_asprintf(&list, "%s%s%s", start, i == 0 ? "" : ",", cluster->addresses[i]);
+    gpr_free(start);
   }
-  gpr_asprintf(&path, "%.*smasters/%s", (int)(strlen(installed) - strlen("login")), installed, given);
+  return list;
+}
+
+void cluster_take_addresses(struct cluster *cluster, struct cluster *source) {
+  struct cluster old = {.addresses = cluster->addresses, .address_count = cluster->address_count};
+  cluster->addresses = source->addresses;
+  cluster->address_count = source->address_count;
+  source->addresses = NULL;
+  source->address_count = 0;
+  cluster_free(source);
+  cluster_free(&old);
+}
+
+/// Takes the masters that programs of this user have learned. They include the given ones.
+static void use_learned_addresses(struct cluster *cluster) {
+  char ignored[512], *installed = installed_login_path();
+  gpr_asprintf(&cluster->learned_file, "%.*smasters/%.200s", (int)(strlen(installed) - strlen("login")), installed, cluster->given);
   struct stat status;
-  struct cluster unused = {0};
-  char *text = read_text(path, &status);
-  if (text != NULL && parse_addresses(&unused, text, path, ignored, sizeof ignored) == 0) {
-    struct cluster learned = unused;
-    unused = (struct cluster){.addresses = cluster->addresses, .address_count = cluster->address_count};
-    cluster->addresses = learned.addresses;
-    cluster->address_count = learned.address_count;
-  }
-  cluster_free(&unused);
+  struct cluster learned = {0};
+  char *text = read_text(cluster->learned_file, &status);
+  if (text != NULL && parse_addresses(&learned, text, "", ignored, sizeof ignored) == 0) cluster_take_addresses(cluster, &learned);
+  cluster_free(&learned);
   gpr_free(text);
-  gpr_free(path);
   gpr_free(installed);
 }
 
@@ -345,6 +355,7 @@ int cluster_find(struct cluster *cluster, const char *addresses, const char *tok
   } else {
     result = use_defaults(cluster, addresses, why, why_size);
   }
+  if (result == 0) cluster->given = cluster_list_addresses(cluster);
   if (result == 0 && cluster->login_socket == NULL) use_learned_addresses(cluster);
   if (result != 0) cluster_free(cluster);
   return result;
@@ -365,5 +376,8 @@ void cluster_free(struct cluster *cluster) {
   gpr_free(cluster->authorization);
   gpr_free(cluster->authority);
   gpr_free(cluster->login_socket);
+  gpr_free(cluster->given);
+  gpr_free(cluster->learned_file);
+  gpr_free(cluster->announced);
   *cluster = (struct cluster){0};
 }

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "incoming.h"
+#include "masters.h"
 
 #define SECOND INT64_C(1000000)
 #define BACKOFF_FIRST (SECOND / 10)
@@ -222,6 +223,7 @@ static char *explain_end(const struct connection *c) {
 }
 
 static void stream_has_closed(struct connection *c) {
+  if (masters_learn(&c->cluster, c->cluster.addresses[c->address], c->stream.masters)) c->address = 0;
   c->stalled = false;
   if (c->closing) {
     c->phase = OVER;

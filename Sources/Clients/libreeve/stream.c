@@ -65,6 +65,7 @@ void stream_create(struct stream *s) {
 
 void stream_destroy(struct stream *s) {
   grpc_completion_queue_destroy(s->queue);
+  gpr_free(s->masters);
   gpr_free(s->reason);
 }
 
@@ -137,7 +138,18 @@ static void copy_trailer(const struct stream *s, const char *key, char *value, s
   }
 }
 
+/// Returns a header for `gpr_free`. NULL: the master hasn't sent it.
+static char *copy_header(const struct stream *s, const char *key) {
+  for (size_t i = 0; i < s->initial_metadata.count; i++) {
+    const grpc_metadata *header = &s->initial_metadata.metadata[i];
+    if (grpc_slice_str_cmp(header->key, key) == 0) return grpc_slice_to_c_string(header->value);
+  }
+  return NULL;
+}
+
 static void close_call(struct stream *s) {
+  gpr_free(s->masters);
+  s->masters = copy_header(s, "reeve-masters");
   copy_trailer(s, "reeve-code", s->code, sizeof s->code);
   copy_trailer(s, "reeve-field", s->field, sizeof s->field);
   copy_trailer(s, "reeve-retry-ms", s->retry_millis, sizeof s->retry_millis);

@@ -36,6 +36,7 @@ struct stream {
   grpc_status_code status;
   grpc_slice details;
   char *reason;  // the reason why the last call ended. Valid until the next call ends
+  char *masters;  // the header `reeve-masters` of that call. NULL: none
   char code[32], field[512];  // from the master's error that ended the last call. Empty: none
   char retry_millis[12];      // from the same error: the time after which to repeat the call
   char answered[8];           // from the same error. Not empty: it comes from the method, and not from an outage

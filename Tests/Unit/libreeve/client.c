@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client.h"
 #include "file_calls.h"
 #include "reeve/api/v1/framework_service.pb-c.h"
 #include "reeve/api/v1/job_service.pb-c.h"
@@ -177,6 +178,19 @@ static void an_answered_stream_is_not_repeated(void) {
   CHECK(subscriptions == 1);
 }
 
+static void the_master_that_has_answered_is_tried_first(void) {
+  const char *master = client->cluster.addresses[0];
+  char addresses[128];
+  snprintf(addresses, sizeof addresses, "127.0.0.1:1,%s", master);
+  struct reeve_client_options options = {.size = sizeof options, .addresses = addresses};
+  struct reeve_job_status status = {.size = sizeof status};
+  reeve_client *other;
+  CHECK(reeve_client_open(&options, &other) == 0);
+  CHECK(reeve_submit_file(other, "tasks: [{command: 'true'}]", NULL, &status) == 0);
+  CHECK(other->cluster.address_count == 2 && strcmp(other->cluster.addresses[0], master) == 0);
+  reeve_client_close(other);
+}
+
 int main(void) {
   struct reeve_client_options nowhere = {.size = sizeof nowhere, .addresses = "127.0.0.1:1", .outage_micros = 1};
   struct reeve_job_status status = {.size = sizeof status};
@@ -189,6 +203,7 @@ int main(void) {
   reeve_client_close(client);
   CHECK(reeve_client_open(NULL, &client) == 0);
   errors_name_the_field();
+  the_master_that_has_answered_is_tried_first();
   a_job_file_is_listed_in_pages_and_cancelled();
   wrong_calls_of_methods_are_explained();
   requests_of_a_stream_can_wait_for_responses();

@@ -102,7 +102,10 @@ void master_answer(struct master *m) {
   }
   grpc_call_details_destroy(&details);
   grpc_metadata_array_destroy(&metadata);
-  grpc_op operation = {.op = GRPC_OP_SEND_INITIAL_METADATA};
+  grpc_metadata header = {.key = grpc_slice_from_static_string("reeve-masters")};
+  if (m->announced != NULL) header.value = grpc_slice_from_static_string(m->announced);
+  grpc_op operation = {
+      .op = GRPC_OP_SEND_INITIAL_METADATA, .data.send_initial_metadata = {.count = m->announced != NULL, .metadata = &header}};
   CHECK(perform(m, &operation, 1));
 }
 

@@ -20,6 +20,7 @@ struct master {
   int port;
   char address[32];
   char authorization[128];  // the header of the last call
+  const char *announced;    // the masters that it lists in its header. NULL: no header
 };
 
 /// Starts the server. `port` 0: any free port.

@@ -327,6 +327,31 @@ static void a_master_of_another_cluster_gets_no_token(void) { expect_distrust(&c
 
 static void a_node_on_the_port_of_the_master_gets_no_token(void) { expect_distrust(&certificates()->node); }
 
+static void a_replaced_master_is_found_now_and_by_the_next_program(void) {
+  struct story s;
+  begin(&s);
+  struct master successor;
+  master_start(&successor, 0);
+  char given[32], announced[64];
+  strcpy(given, s.master.address);
+  snprintf(announced, sizeof announced, "%s,%s", given, successor.address);
+  s.master.announced = announced;
+  s.options.addresses = given;
+  s.options.token_file = s.token_file;
+  story_subscribe(&s);
+  master_stop(&s.master);
+  s.master = successor;
+  expect_away(&s);
+  story_subscribe_again(&s);
+  master_end(&s.master, GRPC_STATUS_ABORTED, "over");
+  expect(&s, "failed: over");
+  reeve_close(s.r);
+  CHECK(reeve_open(&s.options, &s.r) == 0);
+  expect_away(&s);
+  master_answer(&s.master);
+  end(&s);
+}
+
 void run_login_tests(void) {
   RUN(each_source_of_credentials_takes_precedence_over_the_later_ones);
   RUN(the_configuration_file_names_clusters);
@@ -337,6 +362,7 @@ void run_login_tests(void) {
   RUN(a_login_socket_that_says_nothing_is_asked_again);
   RUN(a_revoked_login_ends_the_session_with_the_message_of_the_master);
   RUN(the_certificate_is_next_to_the_token_after_resolving_links);
+  RUN(a_replaced_master_is_found_now_and_by_the_next_program);
   RUN(unusable_logins_are_explained);
   RUN(a_master_of_another_cluster_gets_no_token);
   RUN(a_node_on_the_port_of_the_master_gets_no_token);
