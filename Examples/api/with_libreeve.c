@@ -27,6 +27,7 @@ int main(void) {
   bool failed = reeve_client_open(NULL, &client) || reeve_submit(client, &job, &status) ||
                 reeve_wait(client, status.id, print_progress, NULL, &status) ||
                 reeve_tasks(client, status.id, REEVE_PHASE_FAILED, print_task, status.id);
+  fputs(reeve_client_warnings(client), stderr);
   if (failed) fprintf(stderr, "%s\n", reeve_client_error(client));
   reeve_client_close(client);
   return failed;

@@ -49,6 +49,7 @@ int client_fail(reeve_client *client, int status, const char *format, ...) {
 
 const char *reeve_client_error(const reeve_client *client) { return client->error; }
 const char *reeve_client_error_code(const reeve_client *client) { return client->code; }
+const char *reeve_client_warnings(const reeve_client *client) { return client->warnings == NULL ? "" : client->warnings; }
 
 int reeve_client_open(const struct reeve_client_options *options, reeve_client **out) {
   reeve_client *client = *out = gpr_zalloc(sizeof *client);
@@ -77,6 +78,7 @@ void reeve_client_close(reeve_client *client) {
     cluster_free(&client->cluster);
     grpc_shutdown();
   }
+  gpr_free(client->warnings);
   gpr_free(client);
 }
 

@@ -13,6 +13,7 @@ struct reeve_client {
   int64_t outage_micros;
   int expired_pings;
   char code[32], error[2048];
+  char *warnings;  // NULL: none
 };
 
 /// The point up to which a broken call is repeated.

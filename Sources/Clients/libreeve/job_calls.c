@@ -34,6 +34,7 @@ struct job_reader {
   bool waits;
   int (*progress)(const struct reeve_job_status *, void *);
   void *context;
+  char **warnings;  // gets those of a submission. NULL: another call
 };
 
 static int take_job(struct call *call, const ProtobufCMessage *message) {
@@ -45,6 +46,11 @@ static int take_job(struct call *call, const ProtobufCMessage *message) {
       .size = reader->out->size, .state = (enum reeve_phase)job->state, .total = counts->total, .pending = counts->pending,
       .running = counts->running, .completed = counts->completed, .failed = counts->failed, .cancelled = counts->cancelled};
   snprintf(reader->out->id, sizeof reader->out->id, "%s", job->job_id);
+  for (size_t i = 0; reader->warnings != NULL && i < job->n_option_warnings; i++) {
+    char *earlier = *reader->warnings;
+    gpr_asprintf(reader->warnings, "%s%s\n", text(earlier), job->option_warnings[i]);
+    gpr_free(earlier);
+  }
   call->is_complete = !reader->waits || job->end_time != NULL;
   return reader->progress != NULL && reader->progress(reader->out, reader->context) != 0 ? REEVE_STOPPED : 0;
 }
@@ -62,7 +68,7 @@ int reeve_wait(
     struct reeve_job_status *out) {
   Reeve__Api__V1__WatchJobRequest request = REEVE__API__V1__WATCH_JOB_REQUEST__INIT;
   request.job_id = text(job);
-  return call_for_job(client, "/reeve.api.v1.JobService/WatchJob", &request.base, (struct job_reader){out, true, progress, context});
+  return call_for_job(client, "/reeve.api.v1.JobService/WatchJob", &request.base, (struct job_reader){out, true, progress, context, NULL});
 }
 
 int reeve_cancel(reeve_client *client, const char *job, struct reeve_job_status *out) {
@@ -114,7 +120,10 @@ static void *inherited_variables(size_t *count) {
 }
 
 static int create_job(reeve_client *client, Reeve__Api__V1__CreateJobRequest *request, struct reeve_job_status *out) {
-  return call_for_job(client, "/reeve.api.v1.JobService/CreateJob", &request->base, (struct job_reader){.out = out});
+  gpr_free(client->warnings);
+  client->warnings = NULL;
+  struct job_reader reader = {.out = out, .warnings = &client->warnings};
+  return call_for_job(client, "/reeve.api.v1.JobService/CreateJob", &request->base, reader);
 }
 
 static int find_directory(reeve_client *client, char directory[PATH_MAX]) {

@@ -38,6 +38,9 @@ REEVE_API void reeve_client_close(reeve_client *);
 REEVE_API const char *reeve_client_error(const reeve_client *);
 /// The cluster's code for that error, such as "not-found". Empty: the error didn't come from the cluster.
 REEVE_API const char *reeve_client_error_code(const reeve_client *);
+/// The warnings of the last submission, such as for a setting without an effect. Each ends with a newline. Empty: none.
+/// Valid until the next submission.
+REEVE_API const char *reeve_client_warnings(const reeve_client *);
 
 /// One command, or an array of them. A field that is 0 or NULL has the default of `reeve submit`.
 struct reeve_job {

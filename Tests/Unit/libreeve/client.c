@@ -45,6 +45,15 @@ static void errors_name_the_field(void) {
   CHECK(strcmp(reeve_client_error_code(client), "not-found") == 0);
 }
 
+static void a_setting_without_an_effect_causes_a_warning(void) {
+  struct reeve_job_status status = {.size = sizeof status};
+  struct reeve_job job = {.size = sizeof job, .argv = (const char *[]){"true", NULL}, .same_rack = true};
+  CHECK(reeve_submit(client, &job, &status) == 0 && reeve_wait(client, status.id, NULL, NULL, &status) == 0);
+  CHECK(strstr(reeve_client_warnings(client), "no effect") != NULL);
+  job.same_rack = false;
+  CHECK(reeve_submit(client, &job, &status) == 0 && *reeve_client_warnings(client) == 0);
+}
+
 static void a_job_file_is_listed_in_pages_and_cancelled(void) {
   struct reeve_job_status status = {.size = sizeof status};
   CHECK(reeve_submit_file(client, "hold: true\ntasks: [{id: a, command: 'true', array: 0-2499}]", NULL, &status) == 0);
@@ -203,6 +212,7 @@ int main(void) {
   reeve_client_close(client);
   CHECK(reeve_client_open(NULL, &client) == 0);
   errors_name_the_field();
+  a_setting_without_an_effect_causes_a_warning();
   the_master_that_has_answered_is_tried_first();
   a_job_file_is_listed_in_pages_and_cancelled();
   wrong_calls_of_methods_are_explained();
