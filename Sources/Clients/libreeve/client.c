@@ -3,6 +3,7 @@
 
 #include <grpc/slice.h>
 #include <grpc/support/alloc.h>
+#include <grpc/support/string_util.h>
 #include <grpc/support/time.h>
 #include <pthread.h>
 #include <signal.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "masters.h"
 #include "stream.h"
 
 #define SECOND INT64_C(1000000)
@@ -47,6 +49,7 @@ int client_fail(reeve_client *client, int status, const char *format, ...) {
 
 const char *reeve_client_error(const reeve_client *client) { return client->error; }
 const char *reeve_client_error_code(const reeve_client *client) { return client->code; }
+const char *reeve_client_warnings(const reeve_client *client) { return client->warnings == NULL ? "" : client->warnings; }
 
 int reeve_client_open(const struct reeve_client_options *options, reeve_client **out) {
   reeve_client *client = *out = gpr_zalloc(sizeof *client);
@@ -75,6 +78,7 @@ void reeve_client_close(reeve_client *client) {
     cluster_free(&client->cluster);
     grpc_shutdown();
   }
+  gpr_free(client->warnings);
   gpr_free(client);
 }
 
@@ -144,7 +148,8 @@ static int judge_end(reeve_client *client, const struct call *call, const struct
 
 /// Makes the call at one address.
 static int call_once(reeve_client *client, struct call *call, const char *id, grpc_slice request, struct attempt *attempt) {
-  const char *address = client->cluster.addresses[client->address];
+  // The list can change during the call, also through calls of a callback.
+  char *address = gpr_strdup(client->cluster.addresses[client->address]);
   struct stream stream;
   stream_create(&stream);
   stream.ping_millis = PING_MILLIS_FIRST << client->expired_pings;
@@ -168,11 +173,13 @@ static int call_once(reeve_client *client, struct call *call, const char *id, gr
     }
     stream_receive(&stream);
   }
+  if (masters_learn(&client->cluster, address, stream.masters)) client->address = 0;
   if (status == 0) status = judge_end(client, call, &stream, address, attempt);
   if (status == REEVE_STOPPED) client_fail(client, status, "the callback has stopped the call");
   stream_shut_down(&stream);
   while (stream_settle(&stream, stream_next(&stream, INT64_MAX)) != STREAM_SHUT_DOWN) continue;
   stream_destroy(&stream);
+  gpr_free(address);
   return status;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client.h"
 #include "file_calls.h"
 #include "reeve/api/v1/framework_service.pb-c.h"
 #include "reeve/api/v1/job_service.pb-c.h"
@@ -42,6 +43,15 @@ static void errors_name_the_field(void) {
   CHECK(reeve_submit(client, &job, &status) == REEVE_INVALID && strstr(reeve_client_error(client), "env[0]") != NULL);
   CHECK(reeve_wait(client, "missing", NULL, NULL, &status) == REEVE_REJECTED);
   CHECK(strcmp(reeve_client_error_code(client), "not-found") == 0);
+}
+
+static void a_setting_without_an_effect_causes_a_warning(void) {
+  struct reeve_job_status status = {.size = sizeof status};
+  struct reeve_job job = {.size = sizeof job, .argv = (const char *[]){"true", NULL}, .same_rack = true};
+  CHECK(reeve_submit(client, &job, &status) == 0 && reeve_wait(client, status.id, NULL, NULL, &status) == 0);
+  CHECK(strstr(reeve_client_warnings(client), "no effect") != NULL);
+  job.same_rack = false;
+  CHECK(reeve_submit(client, &job, &status) == 0 && *reeve_client_warnings(client) == 0);
 }
 
 static void a_job_file_is_listed_in_pages_and_cancelled(void) {
@@ -177,6 +187,19 @@ static void an_answered_stream_is_not_repeated(void) {
   CHECK(subscriptions == 1);
 }
 
+static void the_master_that_has_answered_is_tried_first(void) {
+  const char *master = client->cluster.addresses[0];
+  char addresses[128];
+  snprintf(addresses, sizeof addresses, "127.0.0.1:1,%s", master);
+  struct reeve_client_options options = {.size = sizeof options, .addresses = addresses};
+  struct reeve_job_status status = {.size = sizeof status};
+  reeve_client *other;
+  CHECK(reeve_client_open(&options, &other) == 0);
+  CHECK(reeve_submit_file(other, "tasks: [{command: 'true'}]", NULL, &status) == 0);
+  CHECK(other->cluster.address_count == 2 && strcmp(other->cluster.addresses[0], master) == 0);
+  reeve_client_close(other);
+}
+
 int main(void) {
   struct reeve_client_options nowhere = {.size = sizeof nowhere, .addresses = "127.0.0.1:1", .outage_micros = 1};
   struct reeve_job_status status = {.size = sizeof status};
@@ -189,6 +212,8 @@ int main(void) {
   reeve_client_close(client);
   CHECK(reeve_client_open(NULL, &client) == 0);
   errors_name_the_field();
+  a_setting_without_an_effect_causes_a_warning();
+  the_master_that_has_answered_is_tried_first();
   a_job_file_is_listed_in_pages_and_cancelled();
   wrong_calls_of_methods_are_explained();
   requests_of_a_stream_can_wait_for_responses();
