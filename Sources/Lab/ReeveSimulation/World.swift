@@ -233,7 +233,13 @@ struct World {
       let total = agents.indices.reduce(ResourceSet.zero) {
         $0 + ResourceSet(agents[$1].total, agents[$1].units)
       }
-      scheduling.passing.service.addService(until: now, in: invariants.ledger, of: total)
+      let largest = agents.indices.reduce(Resources.zero) { $0.maximum(agents[$1].total) }
+      scheduling.passing.service.addService(
+        until: now,
+        in: invariants.ledger,
+        of: total,
+        largestNode: largest
+      )
     }
     let countBefore = invariants.findings.count
     invariants.observe(event, at: now)

@@ -20,8 +20,13 @@ struct ServiceLeads: Sendable {
     user == rival ? 0 : leads[user]?[rival] ?? sums[user] ?? 0
   }
 
-  /// Adds the time since the last call. Call it before the ledger changes.
-  mutating func addService(until now: Instant, in ledger: ReferenceLedger, of total: ResourceSet) {
+  /// Adds the time since the last call. Call it before the ledger changes. An exclusive task counts as the largest node.
+  mutating func addService(
+    until now: Instant,
+    in ledger: ReferenceLedger,
+    of total: ResourceSet,
+    largestNode: Resources
+  ) {
     let seconds = (now - (countedUntil ?? now)).seconds
     countedUntil = now
     guard seconds > 0 else { return }
@@ -29,7 +34,10 @@ struct ServiceLeads: Sendable {
     var started = [Account: ResourceSet]()
     for i in ledger.tasks.indices where ledger.tasks[i].state.hasAttempt {
       let user = ledger.account(at: i)
-      let amounts = ledger.tasks[i].assignedAmounts
+      var amounts = ledger.tasks[i].heldAmounts
+      if ledger.tasks[i].assignedTemplate.placement.isExclusive {
+        amounts.standard = largestNode * ledger.tasks[i].assignedTemplate.nodes
+      }
       assigned[user, default: .zero] += amounts
       if ledger.tasks[i].state == .running { started[user, default: .zero] += amounts }
     }
