@@ -211,3 +211,13 @@ def test_json_has_results_values_and_failures(api_cluster):
     assert [task["shortValue"] for task in api_cluster.json("ps", job["id"])] == ["a", "b"]
     (group,) = api_cluster.json("show", job["id"])["failures"]
     assert (group["tasks"], group["exitCode"], group["lastLine"]) == (2, 3, "bad")
+
+
+def test_a_wide_list_has_the_resources_of_running_jobs(api_cluster):
+    api_cluster.reeve("submit", "--id=holder", "--array=1-2", "--cpus=0.5", "--memory=100MiB", "--", "sleep", "600")
+    api_cluster.reeve("submit", "--id=waiter", "--hold", "--", "true")
+    wait_for("the starts", lambda: [task["phase"] for task in api_cluster.json("ps", "holder")] == ["running"] * 2)
+    rows = {line.split()[0]: line for line in api_cluster.reeve("ps", "-o", "wide").splitlines()}
+    assert rows["JOB"].endswith("HOLDS") and rows["waiter"].endswith("-")
+    assert "1 of 2 CPUs, 200MiB of 4GiB memory" in rows["holder"]
+    api_cluster.reeve("cancel", "holder", "waiter")

@@ -137,7 +137,19 @@ struct Ps: Command {
       $0.states = Reeve_Api_V1_JobState.allCases.filter { $0.shown == state?.rawValue }
       search.apply(to: &$0)
     }
-    let jobs = try await client.jobs(filter, limit: limit)
+    var jobs = try await client.jobs(filter, limit: limit)
+    if list.format == .wide {
+      // Only a list by size has the resources of jobs.
+      var bySize = filter
+      bySize.orderBy = "size desc"
+      var occupancies: [Int64: Reeve_Api_V1_Occupancy] = [:]
+      for job in try await client.jobs(bySize, limit: Self.sizesMax) {
+        occupancies[job.number] = job.occupancy
+      }
+      for i in jobs.indices {
+        if let occupancy = occupancies[jobs[i].number] { jobs[i].occupancy = occupancy }
+      }
+    }
     let output = ListOutput<JobRow>(list.format)
     output.page(JobRow.rows(of: jobs, for: user ?? client.connection.user, list.format))
     output.end()
@@ -216,6 +228,8 @@ struct Ps: Command {
 
   /// The limit of `GetQueue`.
   private static let queueMax = 10_000
+  /// The limit of `ListJobs` by size.
+  private static let sizesMax = 1_000
   /// Tasks per page. A page has some hundred KiB.
   private static let tasksPerPage = 5_000
 }

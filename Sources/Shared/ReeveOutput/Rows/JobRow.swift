@@ -5,6 +5,7 @@ package import ReeveModel
 package struct JobRow: Row {
   package let job: Reeve_Api_V1_Job
   private var showsUser = false
+  private var isWide = false
 
   package init(_ job: Reeve_Api_V1_Job) { self.job = job }
 
@@ -14,13 +15,19 @@ package struct JobRow: Row {
     return jobs.map {
       var row = JobRow($0)
       row.showsUser = showsUser
+      row.isWide = format == .wide
       return row
     }
   }
 
   package static var optionalColumns: [String] { ["USER", "HOLDS"] }
-  package var optionalCells: [String] {
-    [showsUser ? job.user : "", job.hasOccupancy ? job.occupancy.fullest.text : ""]
+  package var optionalCells: [String] { [showsUser ? job.user : "", heldText] }
+
+  /// The fullest resource of the running tasks. A wide table has all that they hold.
+  private var heldText: String {
+    guard job.hasOccupancy else { return "" }
+    let amounts = isWide ? job.occupancy.resources.filter { $0.reserved > 0 } : [job.occupancy.fullest]
+    return amounts.map(\.text).joined(separator: ", ")
   }
 
   package var selector: String { job.jobID }
