@@ -1,12 +1,13 @@
 """Searches and forgets jobs, of which some are archived and some are in the master's memory."""
 
+import contextlib
 import os
 import signal
 import sqlite3
 
 import pytest
 from reflected import Client
-from support import wait_for
+from support import Cluster, free_address, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--archive-after", "2"]
@@ -64,10 +65,22 @@ def test_lists_have_each_match_once_and_in_order(api_cluster):
     assert ps("--all", "--name", "s-") == ["s-absent", "s-held"]
 
 
-def test_a_node_filter_says_that_it_skips_ended_tasks(api_cluster):
-    api_cluster.reeve("run", "--id", "on-node", "--", "true")
-    for words in ["on-node"], ["--state", "completed"], ["--reason", "exit-code"], ["--all"]:
-        assert "only running and starting tasks" in api_cluster.try_reeve("ps", "--node", "node-0", *words).stderr
+def test_a_node_filter_finds_ended_tasks():
+    with contextlib.closing(Cluster()) as cluster:
+        cluster.environment.update(cluster.up(f"--address={free_address()}", "--nodes=2", "--stop-tasks"))
+
+        def ps(*words):
+            return cluster.reeve("ps", "--node=node-1", "-o", "name", *words).split()
+
+        for job, node, command in ("here", 1, "true"), ("bad", 1, "false"), ("away", 0, "true"):
+            cluster.try_reeve("run", f"--id={job}", f"--constraint=node=node-{node}", "--", command)
+        cluster.reeve("submit", "--id=both", "--nodes=2", "--", "sleep", "600")
+        wait_for("the start", lambda: cluster.json("ps", "both")[0]["phase"] == "running")
+        assert ps() == ps("both") == ps("--state=running") == ["both/sleep"]
+        assert ps("--all") == ["here/true", "bad/false", "both/sleep"]
+        assert ps("here", "away") == ps("--state=completed") == ["here/true"]
+        assert ps("--reason=exit-code") == ["bad/false"]
+        assert "not found" in cluster.try_reeve("ps", "--node=node-9", "--all").stderr
 
 
 def test_a_job_with_a_forgotten_id_gets_no_old_files(api_cluster):

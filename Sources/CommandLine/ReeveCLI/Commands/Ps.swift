@@ -36,7 +36,12 @@ struct Ps: Command {
 
   @Flag(help: "Only your own jobs or tasks") var me = false
 
-  @Option(help: "Only tasks that run or start on this node")
+  @Option(
+    help: ArgumentHelp(
+      "Only tasks on this node",
+      discussion: "For ended tasks, name a job or add --all."
+    )
+  )
   var node: String?
 
   @Flag(name: [.customShort("a"), .long], help: "Also list jobs that ended more than an hour ago")
@@ -84,12 +89,11 @@ struct Ps: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    if node == nil {
-      for selector in selectors { selector.noticeSkippedArchive(state: state) }
-    } else if all || !selectors.isEmpty || state != nil || search.firstOption != nil {
+    for selector in selectors { selector.noticeSkippedArchive(state: state) }
+    if node != nil, selectors.isEmpty, includesEndedTasks {
       StandardError.notice(
-        "--node lists only running and starting tasks",
-        hint: "see the nodes of ended tasks with `reeve ps JOB`"
+        "--node selects no tasks of archived jobs",
+        hint: "name old jobs by their ID, as in `reeve ps JOB --node NODE`"
       )
     }
     return try await connection.with { client in
@@ -192,15 +196,18 @@ struct Ps: Command {
       pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }
     }
     if let node { try TaskName.validate(node, of: "node", field: "node") }
+    // The API finds only the current tasks of a node. The ended ones are picked from the whole list.
+    let namesOnNode = includesEndedTasks ? try await currentTaskNames(client) : nil
     for selector in resolved {
       var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
-      request.node = node ?? ""
+      if let node, namesOnNode == nil { request.node = node }
       request.includeSettings = showsSettings
       search.apply(to: &request)
-      // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
-      if node != nil { request.states = [] }
       try await client.tasks(request) { page in
-        let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
+        var tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
+        if let namesOnNode {
+          tasks = tasks.filter { $0.state.isTerminal ? $0.node == node : namesOnNode.contains($0.fullName) }
+        }
         unprinted.withLock { $0 += tasks }
         if unprinted.withLock({ $0.count }) >= Self.tasksPerPage { try await flush() }
       }
@@ -212,6 +219,25 @@ struct Ps: Command {
       StandardOutput.flush()
       StandardError.write("hint: see why a task is pending with `reeve explain \(name.shellWord)`\n")
     }
+  }
+
+  /// Whether a list for `--node` also has the tasks that have ended there.
+  private var includesEndedTasks: Bool {
+    if let state { return state != .pending && state != .running }
+    return all || !selectors.isEmpty || search.firstOption != nil
+  }
+
+  /// The tasks that run or start on the node, also as one of their several nodes. `nil`: `--node` isn't given.
+  private func currentTaskNames(_ client: ClusterClient) async throws -> Set<String>? {
+    guard let node else { return nil }
+    var request = Reeve_Api_V1_ListTasksRequest(TaskSelector(job: ""), pageSize: Self.tasksPerPage)
+    request.node = node
+    var names: Set<String> = []
+    try await client.readPages(request) { tasks in
+      names.formUnion(tasks.map(\.fullName))
+      return true
+    }
+    return names
   }
 
   /// Says so if a selector without an owner has led to the job of another user.
