@@ -70,6 +70,8 @@ package struct RunSession: Sendable {
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
   private static let submissionTimeout = Duration.seconds(5)
+  /// Signals this soon after an interruption belong to it. `timeout` signals a process, and then its group.
+  private static let repeatDelayMax = Duration.milliseconds(500)
   /// How long the result of a task may follow the loss of its terminal. The result has the better explanation.
   private static let resultDelayMax = Duration.seconds(10)
 
@@ -101,6 +103,7 @@ package struct RunSession: Sendable {
     }
     var id: JobID? = nil
     var interruption: RunInterruption? = nil
+    var ignoresSignalsUntil = ContinuousClock.now
     while let events = await events.next() {
       for event in events {
         switch event {
@@ -118,8 +121,10 @@ package struct RunSession: Sendable {
           if interruption != nil { cancel(submitted) }
         case .interrupted(let reason):
           LocalTerminal.restore(forGood: true)
+          if case .signal = reason, ContinuousClock.now < ignoresSignalsUntil { continue }
           guard !keepsJob, interruption == nil else { return leave(id, reason) }
           interruption = reason
+          ignoresSignalsUntil = ContinuousClock.now + Self.repeatDelayMax
           if let id { cancel(id) } else { limitSubmission() }
           if case .signal = reason {
             StandardError.write("\nreeve: cancelling the job. Interrupt again to stop waiting for its end\n")

@@ -1,10 +1,12 @@
 """Requeues and signals real tasks, with the commands of Reeve and of Slurm."""
 
 import re
+import signal
+import subprocess
 from pathlib import Path
 
 import pytest
-from support import wait_for
+from support import PATIENCE_SECONDS, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2"]
@@ -130,3 +132,14 @@ def test_a_paused_task_ends_at_its_time_limit(cluster):
 def test_scontrol_suspends_no_job(cluster, verb):
     ended = cluster.run("bin/scontrol", verb, "1")
     assert ended.returncode == 1 and "doesn't suspend jobs" in ended.stderr
+
+
+def test_two_signals_at_once_cancel_the_job_of_run(cluster):
+    command = ["reeve", "run", "-n", "--id=signalled", "--", "sh", "-c", "echo begun; exec sleep 600"]
+    client = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, **cluster.defaults)
+    assert client.stdout.readline() == "begun\n"
+    # The kernel could merge two equal signals.
+    for number in signal.SIGINT, signal.SIGTERM:
+        client.send_signal(number)
+    assert "may still run" not in client.communicate(timeout=PATIENCE_SECONDS)[1]
+    assert cluster.json("ps", "signalled")[0]["state"] == "cancelled"
