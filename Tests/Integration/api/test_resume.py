@@ -232,3 +232,14 @@ def test_a_job_inherits_from_a_task_only_the_variables_of_the_user(cluster, opti
     added = set(cluster.reeve("logs", child).splitlines()) - set(direct)
     assert [each for each in added if not each.startswith(("REEVE_", "TMPDIR=", "SHLVL=", "_=", "OLDPWD="))] == [
         "OMPI_MCA_hwloc_base_binding_policy=core"]
+
+
+def test_an_upload_with_only_the_job_file_stays_the_same(cluster):
+    file = cluster.directory / "alone/job.json"
+    file.parent.mkdir()
+    words = ["submit", "-f", file, "--upload", file.parent, "--wait"]
+    tasks = [{"id": "first", "command": "test ! -e job.json"}]
+    file.write_text(json.dumps({"id": "alone", "tasks": tasks}))
+    cluster.reeve(*words)
+    file.write_text(json.dumps({"id": "alone", "tasks": [*tasks, {"id": "second", "command": "true"}]}))
+    assert cluster.json(*words, "--resume", "alone")["reused"] == 1

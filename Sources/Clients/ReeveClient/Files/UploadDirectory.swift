@@ -87,14 +87,22 @@ package struct UploadDirectory {
   /// - Throws: `invalid` if there are no files or too many.
   package func pack(jobFile: [UInt8]? = nil) throws -> (archives: [PackedArchive], warnings: [String]) {
     var choice = try choose()
-    let others = try choice.files.filter { _, file in
+    guard !choice.files.isEmpty else {
+      throw Refusal(
+        .invalid,
+        "\(option): \(path.quoted) has no files to send",
+        hint: "name another directory\(withOption)"
+      )
+    }
+    choice.files = try choice.files.filter { _, file in
       guard let jobFile, file.size > 0, file.size == Int64(jobFile.count) else { return true }
       return try read("\(path)/\(file.path)") != jobFile
     }
-    if !others.isEmpty { choice.files = others }
     let files = try checked(choice.files)
     var listing = ""
-    var archives = try files.dividedIntoArchives().map { files in
+    // An empty archive still lets tasks start in their sandboxes.
+    let groups: [[UploadedFile]] = files.isEmpty ? [[]] : files.dividedIntoArchives()
+    var archives = try groups.map { files in
       var tar = TarArchive()
       for var file in files {
         let content = file.target == nil && !file.isDirectory ? try read("\(path)/\(file.path)") : []
@@ -136,13 +144,7 @@ package struct UploadDirectory {
   /// Returns the files, sorted by path.
   private func checked(_ files: [[UInt8]: UploadedFile]) throws -> [UploadedFile] {
     let largest = files.values.max { ($0.size, $1.path) < ($1.size, $0.path) }
-    guard let largest else {
-      throw Refusal(
-        .invalid,
-        "\(option): \(path.quoted) has no files to send",
-        hint: "name another directory\(withOption)"
-      )
-    }
+    guard let largest else { return [] }
     if files[Array(UploadedInput.path.utf8)] != nil {
       throw Refusal(
         .invalid,

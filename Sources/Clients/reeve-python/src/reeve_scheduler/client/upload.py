@@ -60,8 +60,8 @@ def sizes_to_send(root: Path, job_file: bytes) -> dict[str, int]:
         name: size
         for name, size in choice.sizes.items()
         if not size or size != len(job_file) or (root / name).read_bytes() != job_file
-    } or choice.sizes
-    if not sizes:
+    }
+    if not choice.sizes:
         raise invalid(f'"{root}" has no files to send', "pass another directory")
     if _RESERVED_NAME in sizes:
         raise invalid(f'tasks can\'t have a file named "{_RESERVED_NAME}"', "rename the file")
