@@ -1,4 +1,5 @@
 """A maintenance window on real processes. No master runs at its start."""
+import contextlib
 import getpass
 import json
 import signal
@@ -6,7 +7,7 @@ import time
 from datetime import UTC, datetime
 
 import pytest
-from support import processes, send_signal, wait_for
+from support import Cluster, free_address, processes, send_signal, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--masters", "2", "--nodes", "2", "--snapshot-every", "1KiB"]
@@ -56,3 +57,19 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     assert (nodes()[1]["drainReason"], nodes()[1]["drainAuthor"]) == ("bad fan", getpass.getuser())
     reeve("nodes", "resume", "--all", "--cancel-windows")
     reeve("wait", "long")
+
+
+@pytest.mark.parametrize("limit", [["--time=2h"], []])
+def test_explain_names_the_window_of_an_idle_node_if_the_others_are_busy(limit):
+    with contextlib.closing(Cluster()) as cluster:
+        cluster.environment.update(cluster.up(f"--address={free_address()}", "--virtual=2", "--cpus=1", "--run-time=10h"))
+        busy, idle = (node["name"] for node in cluster.json("nodes"))
+        cluster.reeve("submit", "--sandbox", "--id=first", f"--constraint=node={busy}", "--", "true")
+        wait_for("the start", lambda: cluster.json("ps", "first")[0]["phase"] == "running")
+        start = datetime.fromtimestamp(time.time() + 3600, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        cluster.reeve("nodes", "drain", idle, "--at", start, "--for=1h")
+        cluster.reeve("submit", "--sandbox", "--id=second", "--array=1-3", *limit, "--", "true")
+        for task in "second.1", "second.3":
+            text = cluster.reeve("explain", task)
+            assert text.count(f'Node "{idle}" has a maintenance window') == 1 and "are busy" not in text, text
+            assert [rack["fitsNow"] for rack in cluster.json("explain", task)["racks"]] == [0]

@@ -3,8 +3,7 @@ import ReeveModel
 extension AllocatorView {
   /// Explains a queued task, and names the nodes that refuse its user if these would otherwise suit it.
   func explanationWithBars(_ view: TaskView, in job: JobNumber, tasksAhead: Int) -> Explanation {
-    let racks = cluster.state.registry.rackList
-    let funnels = racks.map { funnel(of: $0, for: view.shape) }
+    let funnels = rackFunnels(for: view)
     let suitableCount = funnels.reduce(0) { $0 + $1.largeEnough }
     guard suitableCount >= view.nodes,
       let constraint = cluster.state.barConstraint(of: cluster.state.template(of: view.number))
@@ -15,7 +14,7 @@ extension AllocatorView {
     }
     var barredView = view
     barredView.constraints = (view.constraints + [constraint]).normalised
-    let barredFunnels = racks.map { funnel(of: $0, for: barredView.shape) }
+    let barredFunnels = rackFunnels(for: barredView)
     var explanation = queueExplanation(barredView, in: job, tasksAhead: tasksAhead, barredFunnels)
     explanation.task.constraints = view.constraints
     explanation.racks = barredFunnels

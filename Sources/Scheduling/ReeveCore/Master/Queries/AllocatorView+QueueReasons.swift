@@ -30,7 +30,7 @@ extension AllocatorView {
     if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? recorded { return explanation }
     let hasRoom = racks.contains { $0.fitsNow > 0 }
     if tasksAhead > 0 {
-      let nodes = suitableNodes(for: view.shape)
+      let nodes = suitableNodes(for: view)
       return Explanation(
         task: view,
         code: .behindOthers,
@@ -55,7 +55,7 @@ extension AllocatorView {
       code: .resources,
       sentence:
         "The task is next. Waiting for \(Self.text(view)) to become free."
-        + suitableNodes(for: view.shape).withoutRoom
+        + suitableNodes(for: view).withoutRoom
     )
   }
 
@@ -144,7 +144,14 @@ extension AllocatorView {
     )
   }
 
-  func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {
+  func rackFunnels(for view: TaskView) -> [Explanation.RackFunnel] {
+    let closedNodes = Set(nodesClosedByWindows(for: view))
+    return cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape, closedNodes: closedNodes) }
+  }
+
+  private func funnel(of rack: RackNumber, for shape: Shape, closedNodes: Set<NodeNumber>)
+    -> Explanation.RackFunnel
+  {
     let row = cluster.racks[rack]
     let name = cluster.state.registry[rack].name
     let nodesUp = row.nodes.values.filter { $0.state == .up }
@@ -158,6 +165,9 @@ extension AllocatorView {
     func largeEnough(_ nodes: [NodeStatus]) -> Int {
       matching(nodes).count { $0.isLargeEnough(for: shape) }
     }
+    let openRooms = cluster.room(for: shape, on: rack).filter {
+      !allocator.claims.awaitedNodes[$0.node] && !closedNodes.contains(cluster.nodes.rooms[$0.node].number)
+    }
     return Explanation.RackFunnel(
       rack: name,
       isConnected: row.isSynchronized,
@@ -167,10 +177,7 @@ extension AllocatorView {
       failing: largeEnough(healthyNodes.filter { !$0.trialReason.isEmpty }),
       matching: matching(healthyNodes).count,
       largeEnough: largeEnough(healthyNodes),
-      fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
-        allocator.claims.awaitedNodes[$1.node]
-          ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
-      },
+      fitsNow: openRooms.reduce(0) { min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax) },
       free: cluster.nodes.free(in: rack)
     )
   }

@@ -45,6 +45,29 @@ struct SuitableNodes {
 }
 
 extension AllocatorView {
+  /// The suitable nodes that a maintenance window keeps from a task, by name. The rule is that of `findNodes`.
+  func nodesClosedByWindows(for view: TaskView) -> [NodeNumber] {
+    let registry = cluster.state.registry
+    guard !registry.windows.isEmpty else { return [] }
+    let suitable = suitableNodes(for: view.shape)
+    let nodes = (suitable.inService + suitable.shortOfGPUs).sorted().compactMap { registry.node(named: $0) }
+    let need = cluster.state.timeNeed(of: view.number)
+    let avoidsAllWindows = !need.isLimited && nodes.count { registry.windows[$0]?.first == nil } >= view.nodes
+    return nodes.filter { node in
+      guard let start = registry.windows[node]?.first?.period.lowerBound else { return false }
+      return avoidsAllWindows
+        || start.microseconds - leadership.machineWall.microseconds <= need.span.microseconds
+    }
+  }
+
+  /// Finds the suitable nodes. Those that a window keeps from the task don't count as busy.
+  func suitableNodes(for view: TaskView) -> SuitableNodes {
+    var suitable = suitableNodes(for: view.shape)
+    let closedNames = Set(nodesClosedByWindows(for: view).map { cluster.state.registry[$0].name })
+    suitable.inService.removeAll { closedNames.contains($0) }
+    return suitable
+  }
+
   /// Finds the suitable nodes. `only` limits the nodes in service to one rack.
   func suitableNodes(for shape: Shape, only: RackNumber? = nil) -> SuitableNodes {
     var suitable = SuitableNodes()

@@ -153,6 +153,12 @@ extension MasterCore {
       } ?? 0
     var explanation = allocation.explanationWithBars(view, in: job, tasksAhead: tasksAhead)
     let funnels = explanation.racks
+    if [.resources, .behindOthers, .gathering].contains(explanation.code),
+      let node = allocation.nodesClosedByWindows(for: view).first,
+      let window = allocation.sentence(aboutWindowOf: node)
+    {
+      explanation.sentence += " " + window
+    }
     if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
       explanation.sentence +=
         " Against other users, its priority counts as \(cappedPriority), the highest of its user."
