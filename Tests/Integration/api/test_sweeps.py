@@ -129,3 +129,18 @@ def test_python_has_no_buffer_unless_the_user_wants_one(api_cluster):
     command = ["--", sys.executable, "-Sc", "import os; print('line'); os._exit(0)"]
     assert api_cluster.reeve("run", *command) == "line\n"
     assert api_cluster.reeve("run", "--env", "PYTHONUNBUFFERED=", *command) == ""
+
+
+@pytest.mark.parametrize("code, is_safe", [
+    ('cat <<E\nit\'s\nE\necho "@"', True),
+    ("cat <<-'E' <<F >\"@\" # note\n\t\"\n\tE\nF\necho '@'", True),
+    ('x="$(cat <<E\n)\nE\n)"; echo "@"', True),
+    ("cat <<E\nE\necho @", False),
+    ("cat <<E\n E\nEE\n'@'\nE", False),
+    ("cat <<E <<F\nE\n'@'\nF", False),
+    ("echo $((1 << 2))\ncat <<E\n'@'\nE", False),
+])
+def test_quotes_count_only_outside_of_here_documents(api_cluster, code, is_safe):
+    script = "#!/bin/bash\n" + code.replace("@", "%{value.a}")
+    ended = api_cluster.try_reeve("submit", "--dry-run", "--grid=a=x,y z", "-", input=script)
+    assert (ended.returncode == 0, "as code" in ended.stderr) == (is_safe, not is_safe), ended.stderr

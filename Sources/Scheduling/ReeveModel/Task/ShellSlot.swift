@@ -56,9 +56,11 @@ struct ShellSlot: Hashable {
     var rest: ArraySlice<UInt8>
     var isBetweenWords = true
     var isBeforeProgram = true
-    /// The signs that aren't closed yet. A here-document or `$'` has its own rules, so its `<` stays open,
-    /// and all later values count as unquoted.
+    /// The signs that aren't closed yet. The text of a here-document (`<`) has its own rules, so its values count
+    /// as unquoted. The same goes for all values after `$'`, whose `$` stays open.
     var open: [Unicode.Scalar] = []
+    /// The here-documents that haven't ended, in their order.
+    var documents: ArraySlice<(delimiter: [UInt8], ignoresTabs: Bool)> = []
 
     var isUnquoted: Bool { !["'", "\"", "#"].contains(open.last) }
 
@@ -76,6 +78,7 @@ struct ShellSlot: Hashable {
         // A continued line neither ends a word nor starts a command.
         if byte == UInt8(ascii: "\\"), isUnquoted, skip("\n") { continue }
         follow(Unicode.Scalar(byte))
+        if byte == UInt8(ascii: "\n"), isUnquoted { followDocument() }
         isBetweenWords = Self.separators.contains(byte)
         if !" \t".utf8.contains(byte) { isBeforeProgram = ";&|\n".utf8.contains(byte) && open.isEmpty }
       }
@@ -84,17 +87,36 @@ struct ShellSlot: Hashable {
     private mutating func follow(_ sign: Unicode.Scalar) {
       switch (sign, open.last) {
       case ("'", "'"), ("\"", "\""), ("`", "`"), (")", "("), ("\n", "#"): open.removeLast()
-      case (_, "'"), (_, "#"), (_, "<"): break
+      case (_, "'"), (_, "#"), (_, "<"), (_, "$"): break
       case ("\\", _): rest = rest.dropFirst()
       case ("`", _): open.append(sign)
       case ("$", "\""): if skip("(") { open.append("(") }
       case (_, "\""): break
       case ("'", _), ("\"", _), ("(", _): open.append(sign)
       case ("#", _): if isBetweenWords { open.append(sign) }
-      case ("$", _): if skip("'") { open.append("<") }
-      case ("<", _): if !skip("<<"), skip("<") { open.append(sign) }
+      case ("$", _): if skip("'") { open.append(sign) }
+      case ("<", _): if !skip("<<"), skip("<") { addDocument() }
       default: break
       }
+    }
+
+    /// Reads the delimiter after `<<`.
+    private mutating func addDocument() {
+      let ignoresTabs = skip("-")
+      let word = rest.drop { " \t".utf8.contains($0) }.prefix { !Self.separators.contains($0) }
+      let delimiter: [UInt8] = word.filter { !"'\"\\".utf8.contains($0) }
+      documents.append((delimiter, ignoresTabs))
+    }
+
+    /// Starts or ends the first here-document at the start of a line.
+    private mutating func followDocument() {
+      guard let document = documents.first else { return }
+      if open.last != "<" { open.append("<") }
+      let text = rest.drop { document.ignoresTabs && $0 == UInt8(ascii: "\t") }
+      let line = text.prefix { $0 != UInt8(ascii: "\n") }
+      guard line.elementsEqual(document.delimiter) else { return }
+      open.removeLast()
+      documents.removeFirst()
     }
 
     private mutating func skip(_ text: String) -> Bool {
