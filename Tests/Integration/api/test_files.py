@@ -3,6 +3,7 @@ import hashlib
 import io
 import json
 import os
+import re
 import tarfile
 from base64 import b64decode, b64encode
 
@@ -149,3 +150,12 @@ def test_a_wrong_request_names_its_field(client):
         case = f"{name} {fields}"[:200]
         assert client.failure(name, **fields) == (STATUSES[code][0], code, field), case
         assert request_http(http_rule(methods()[name]), fields, client.token) == (STATUSES[code][1], code), case
+
+
+def test_get_takes_the_attempt_that_a_conflict_names(api_cluster):
+    script = "echo %{attempt} > n; mkdir $0 && exit 1; exit 0"
+    words = ["--id=both", "--sandbox", "--wait", "--retries=1", "--retry-delay=10ms"]
+    api_cluster.reeve("submit", *words, "--", "sh", "-c", script, api_cluster.directory / "tried")
+    api_cluster.reeve("get", "both", "--attempt=1", "--to=both")
+    first, _ = re.findall(r"\(attempt ([0-9.]+)\)", api_cluster.try_reeve("get", "both", "--to=both").stderr)
+    assert "already here" in api_cluster.reeve("get", "both", f"--attempt={first}", "--to=both")

@@ -89,6 +89,7 @@ struct Logs: Command {
 extension AttemptChoice: ExpressibleByArgument {
   static let help = ArgumentHelp(
     "An earlier attempt: 1 is the first (default: the latest)",
+    discussion: "Its ID works, too, such as 1.17.",
     valueName: "number"
   )
 
