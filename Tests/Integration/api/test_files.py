@@ -159,3 +159,11 @@ def test_get_takes_the_attempt_that_a_conflict_names(api_cluster):
     api_cluster.reeve("get", "both", "--attempt=1", "--to=both")
     first, _ = re.findall(r"\(attempt ([0-9.]+)\)", api_cluster.try_reeve("get", "both", "--to=both").stderr)
     assert "already here" in api_cluster.reeve("get", "both", f"--attempt={first}", "--to=both")
+
+
+def test_get_gives_each_reason_for_copying_nothing(api_cluster):
+    tasks = [{"id": "a", "array": "1-2", "command": "false"}, {"id": "b", "after": ["a"], "command": "true"}]
+    api_cluster.try_reeve("submit", "--wait", "-f", "-", input=json.dumps({"id": "bare", "tasks": tasks}))
+    ended = api_cluster.try_reeve("get", "bare")
+    assert ended.returncode == 4 and "bare/b never ran" in ended.stderr, ended.stderr
+    assert "has no files in its sandbox (likewise for 1 other task)" in ended.stderr

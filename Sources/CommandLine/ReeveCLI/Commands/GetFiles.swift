@@ -102,12 +102,13 @@ struct GetFiles: Command {
       Field("files", .integer(result.files)), Field("bytes", .integer(result.bytes)),
       Field("unchanged", .integer(result.unchanged)),
       Field("unreadable", .strings(result.unreadable.map(\.path))),
-      Field("emptyTasks", .integer(result.empty?.tasks ?? 0)),
+      Field("emptyTasks", .integer(result.empty.count)),
     ]
     output.report(fields, line: result.sentence)
     if !output.json {
-      if let (tasks, reason) = result.empty {
-        StandardError.write("reeve: nothing copied from \(Amounts.count(tasks, "task")): \(reason.message)\n")
+      if let reason = result.empty.reason {
+        let tasksText = Amounts.count(result.empty.count, "task")
+        StandardError.write("reeve: nothing copied from \(tasksText): \(reason.message)\n")
       }
       for file in result.unreadable.prefix(Self.shownMax) {
         StandardError.write("reeve: can't read \(file.path): \(file.reason)\n")

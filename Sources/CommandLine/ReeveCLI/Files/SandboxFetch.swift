@@ -12,18 +12,13 @@ struct FetchResult: Sendable {
   /// Files that the user had already.
   var unchanged = 0
   var unreadable: [FetchPlan.OmittedFile] = []
-  /// The number of tasks without files, and the reason of the first one. `nil`: all have some.
-  var empty: (tasks: Int, reason: Refusal)?
+  var empty = EmptyTasks()
 
   mutating func add(_ other: FetchResult) {
     files += other.files
     bytes += other.bytes
     unchanged += other.unchanged
     unreadable += other.unreadable
-  }
-
-  mutating func addEmptyTask(_ reason: Refusal) {
-    empty = ((empty?.tasks ?? 0) + 1, empty?.reason ?? reason)
   }
 
   var sentence: String {
@@ -34,6 +29,37 @@ struct FetchResult: Sendable {
     }
     let unchangedText = unchanged > 0 ? ", \(Amounts.count(unchanged)) already here" : ""
     return "copied \(Amounts.count(files, "file")) (\(Amounts.size(bytes)))\(unchangedText)"
+  }
+}
+
+/// The tasks from which nothing was copied, grouped by their reason.
+struct EmptyTasks: Sendable {
+  private(set) var count = 0
+  /// The key is the message without the task's name.
+  private var groups: [(key: String, first: Refusal, others: Int)] = []
+
+  /// More reasons would make the message hard to read.
+  private static let groupsMax = 5
+
+  mutating func add(_ task: Reeve_Api_V1_Task, _ reason: Refusal) {
+    count += 1
+    let key = reason.message.replacing(task.fullName, with: "")
+    if let i = groups.firstIndex(where: { $0.key == key }) {
+      groups[i].others += 1
+    } else if groups.count < Self.groupsMax {
+      groups.append((key, reason, 0))
+    }
+  }
+
+  /// All reasons, with the hint of the first one. `nil`: all tasks have files.
+  var reason: Refusal? {
+    guard var reason = groups.first?.first else { return nil }
+    let messages = groups.map { group in
+      let othersText = group.others > 0 ? " (likewise for \(Amounts.count(group.others, "other task")))" : ""
+      return group.first.message + othersText
+    }
+    reason.message = messages.joined(separator: "; ")
+    return reason
   }
 }
 
@@ -78,7 +104,7 @@ final class SandboxFetch: Sendable {
       try await copy(task, into: directory)
     } catch let refusal as Refusal {
       state.withLock { state in
-        if refusal.code == .notFound { return state.result.addEmptyTask(refusal) }
+        if refusal.code == .notFound { return state.result.empty.add(task, refusal) }
         state.failure = state.failure ?? refusal
         state.failures += 1
       }
@@ -135,7 +161,7 @@ final class SandboxFetch: Sendable {
       throw failure
     }
     guard state.result.files + state.result.unchanged + state.result.unreadable.count > 0 else {
-      throw state.result.empty?.reason
+      throw state.result.empty.reason
         ?? Refusal(
           .notFound,
           "the selected tasks have no files to copy",
