@@ -1,10 +1,11 @@
 """Tests NodeService and ClusterService. It needs an idle cluster with three nodes of two CPUs in two racks."""
 import getpass
+import shutil
 import unittest
 
 import pytest
 from reflected import Client, methods
-from support import output_of, wait_for
+from support import Cluster, free_address, output_of, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "3", "--racks", "2"]
@@ -257,3 +258,14 @@ class ClusterTests(unittest.TestCase):
         version = output_of("reeve", "--version").strip()
         package = methods()["GetVersion"].containing_service.file.package
         self.assertEqual(api.GetVersion(), {"version": version, "api_packages": [package]})
+
+
+def test_up_gives_up_at_once_if_the_master_rejects_its_files():
+    cluster = Cluster()
+    data = cluster.directory / "data"
+    cluster.up("--data", data, "--address", free_address(), "--stop-tasks")
+    cluster.close()
+    for name in "journal", "snapshots":
+        shutil.rmtree(data / "master" / name)
+    ended = cluster.try_reeve("up", "--data", data)
+    assert (ended.returncode, ended.stderr.count("master exited"), ended.stderr.count("hint: ")) == (6, 1, 1), ended.stderr

@@ -141,11 +141,14 @@ struct DataDirectory {
     }
   }
 
-  /// The last three lines of a role's log.
+  /// Up to three last lines of a role's log.
   func tail(ofLog name: String) -> String {
     let bytes = FileManager.default.contents(atPath: "\(logs)/\(name).log") ?? Data()
     let lines = String(decoding: bytes.suffix(4_096), as: UTF8.self).split(separator: "\n")
-    return lines.suffix(3).joined(separator: "\n")
+    let lastLines = lines.suffix(3)
+    // An earlier start may have ended with the same line.
+    let earlierEnd = lastLines.dropLast().lastIndex { $0 == lines.last }
+    return lastLines[(earlierEnd.map { $0 + 1 } ?? lastLines.startIndex)...].joined(separator: "\n")
   }
 }
 

@@ -98,7 +98,8 @@ struct LocalCluster: Sendable {
       if let masterAddress = publishedAddresses.first(where: { !knownAddresses.contains($0) }) {
         return masterAddress
       }
-      guard roles.deaths(of: name) < Self.startsMax else {
+      // A busy port can become free, but rejected options and files stay the same.
+      guard roles.refusals(of: name) == 0, roles.deaths(of: name) < Self.startsMax else {
         throw Refusal(
           .unavailable,
           "the master doesn't start; its log ends with:\n\(directory.tail(ofLog: name))"
