@@ -95,6 +95,10 @@ def test_a_description_runs_again_with_its_upload(api, api_cluster):
     assert api.GetJobUsage(job_id="second")["steps"][0]["requested"]["cpus"] == 0.25
 
 
+def test_a_description_has_the_default_role(api):
+    assert api.GetJobSpec(job_id="flow")["spec"]["role"] == "batch"
+
+
 def test_a_stuck_task_is_found_behind_others(api):
     def reasons(**fields):
         jobs = api.ExplainJobs(**fields).get("jobs", [])

@@ -106,7 +106,6 @@ struct SetSchedule: Command {
     request.cron = cron
     request.timeZone = zone ?? ""
     request.job.spec = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
-    request.job.spec.role = job.role
     if let overlap { request.overlap = overlap == .skip ? .skip : overlap == .queue ? .queue : .replace }
     if let catchUp {
       let span = try catchUp == "unlimited" ? TimeSpan.zero : Quantity.duration(catchUp, field: "--catch-up")

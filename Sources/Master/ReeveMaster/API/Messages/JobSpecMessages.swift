@@ -51,7 +51,7 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     job.submitDirectory = head.notes.submitDirectory
     job.scriptPath = head.notes.scriptPath
     if !head.notes.notify.isEmpty { job.notify = Reeve_Api_V1_NotifySpec(head.notes.notify) }
-    if head.role != Role.batchName { job.role = head.role }
+    job.role = head.role
     if isOwner, isShared, !inherited.isEmpty { job.defaults.inheritedEnv = inherited.byName }
     for part in parts {
       for entry in 0..<part.entryCount {
