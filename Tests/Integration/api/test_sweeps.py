@@ -43,7 +43,6 @@ def test_fields_arrive_as_exact_text(api_cluster, source):
 @pytest.mark.parametrize("words, content, problem", [
     ("--grid a=", "", '"a=" has no values'),
     ("--grid a=1,,2", "", "empty value at position 2"),
-    ("--grid a=1-5", "", "looks like several"),
     ("--grid a=(1,2),(3,4)", "", "comma within brackets"),
     ("--each-line -", '{"a": 1}\n\n{"a": 2}', 'line 2 of "-" is empty'),
     ("--grid a=1,x;y -", "#!/usr/bin/env bash\necho %{value.a}", 'could read the value "x;y"'),
@@ -144,3 +143,10 @@ def test_quotes_count_only_outside_of_here_documents(api_cluster, code, is_safe)
     script = "#!/bin/bash\n" + code.replace("@", "%{value.a}")
     ended = api_cluster.try_reeve("submit", "--dry-run", "--grid=a=x,y z", "-", input=script)
     assert (ended.returncode == 0, "as code" in ended.stderr) == (is_safe, not is_safe), ended.stderr
+
+
+@pytest.mark.parametrize("value", ["10:30", "64-128"])
+def test_an_axis_that_looks_like_a_range_gets_a_warning(api_cluster, value):
+    for option in "--dry-run", "--hold":
+        ended = api_cluster.try_reeve("submit", option, f"--grid=a={value}", "--grid=b=1,2", "--", "echo", "%{value.a}")
+        assert ended.returncode == 0 and f'"{value}" goes to one task as text' in ended.stderr, ended.stderr

@@ -123,8 +123,6 @@ struct ArrayOptions: ParsableArguments {
 }
 
 extension Grid.Axis {
-  private static let jobFileHint = "use the key \"grid\" of a job file"
-
   /// Parses `lr=0.1,0.01`. Only commas have a meaning in the values.
   fileprivate init(parsing text: String) throws(UsageError) {
     let name = text.utf8.prefix { $0 != UInt8(ascii: "=") }
@@ -139,18 +137,11 @@ extension Grid.Axis {
       )
     }
     let texts = values.map { String(decoding: $0, as: UTF8.self) }
-    if texts.count == 1, Lookalike.isList(texts[0]) {
-      throw UsageError(
-        "--grid \(text.quoted) has only one value, which looks like several",
-        hint:
-          "list each value, as in 1,2,3 or $(seq -s, 1 100); to pass this text, \(Self.jobFileHint)"
-      )
-    }
     if let value = texts.dropLast().first(where: Self.isUnclosed) {
       throw UsageError(
         "--grid \(text.quoted) has a comma within brackets or quotes, after \(value.quoted)",
         hint:
-          "write only the values, as in lr=0.1,0.01; for values with commas, \(Self.jobFileHint)"
+          "write only the values, as in lr=0.1,0.01; for values with commas, use the key \"grid\" of a job file"
       )
     }
     self.init(String(decoding: name, as: UTF8.self), PackedStrings(texts))

@@ -65,7 +65,7 @@ package enum Lookalike {
   /// Whether the only value of a list is a range, or has a form such as `1:5` or `1 2 3`.
   ///
   /// Among other values, these forms are more often times, ratios or sizes.
-  package static func isList(_ value: String) -> Bool {
+  static func isList(_ value: String) -> Bool {
     let (shape, numbers) = shape(of: value)
     guard numbers.count > 1 else { return isRange(value) }
     if shape.allSatisfy({ "0,; ".contains($0) }) { return true }
