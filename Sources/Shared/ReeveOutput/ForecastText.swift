@@ -5,9 +5,14 @@ package import ReeveModel
 extension Reeve_Api_V1_Forecast {
   /// The start and the end for people. Without a time for the start, the end would only repeat the reason.
   package func sentences(at now: WallTime) -> [String] {
+    guard let age = notableAge(at: now) else { return timeSentences(at: now) }
+    return timeSentences(at: now) + ["This forecast is \(Amounts.span(age)) old."]
+  }
+
+  /// The age that people should hear of. `nil`: the forecast is recent, or has no times.
+  package func notableAge(at now: WallTime) -> TimeSpan? {
     let age = TimeSpan(microseconds: now.microseconds - createTime.wall.microseconds)
-    let isOld = hasCreateTime && age > .seconds(60) && (start.hasLikelyTime || end.hasLikelyTime)
-    return timeSentences(at: now) + (isOld ? ["This forecast is \(Amounts.span(age)) old."] : [])
+    return hasCreateTime && age > .seconds(60) && (start.hasLikelyTime || end.hasLikelyTime) ? age : nil
   }
 
   private func timeSentences(at now: WallTime) -> [String] {

@@ -4,6 +4,7 @@ import os
 import re
 import shlex
 import signal
+import struct
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
@@ -107,6 +108,22 @@ def test_all_commands_show_the_same_start(cluster):
     assert abs(int(seconds) - start) < 180 and node == "node-0"
     wait_for("StartTime", lambda: re.search(r"StartTime=\d", slurm("scontrol", "show", "job", job)))
     cancel(cluster, job)
+
+
+def test_the_queue_says_that_its_forecast_is_old(cluster):
+    library, offset = cluster.directory / "clock.so", cluster.directory / "offset"
+    cluster.output("cc", "-shared", "-fPIC", "-o", library, Path(__file__).parents[1] / "clock_offset.c")
+    offset.write_bytes(struct.pack("l", 120))
+    later = cluster.environment | {"LD_PRELOAD": library, "CLOCK_OFFSET_FILE": offset}
+    job = submit(cluster, WIDE)
+
+    def queue_with_forecast():
+        ended = cluster.try_reeve("ps", "--queue", env=later)
+        return "at about" in ended.stdout and ended
+
+    notices = wait_for("the forecast", queue_with_forecast).stderr
+    cancel(cluster, job)
+    assert re.search(r"the forecast is \dm.* old", notices)
 
 
 def test_running_tasks_and_other_users_get_no_advice(cluster):

@@ -121,6 +121,9 @@ struct Ps: Command {
       for i in page.indices { page[i].setForecast(i < forecasts.count ? forecasts[i] : nil, at: now) }
       output.page(page)
       output.end()
+      if let age = forecasts.compactMap({ $0.notableAge(at: now) }).max() {
+        StandardError.notice("the forecast is \(Amounts.span(age)) old")
+      }
       if let user, tasks.count == Self.queueMax, shown.count < limit {
         StandardError.notice(
           "only the first \(Self.queueMax) tasks of the queue were searched",
