@@ -20,5 +20,8 @@ package struct LocalNode: Sendable {
   }
 
   /// Stops all tasks after the end of the agent. The next agent reports that the node was shut down.
-  package func stopTasks() throws { _ = try endNode(in: directory) }
+  package func stopTasks() throws {
+    guard access(directory, F_OK) == 0 else { return }
+    _ = try endNode(in: directory)
+  }
 }

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from support import PATIENCE_SECONDS, wait_for
+from support import PATIENCE_SECONDS, Cluster, free_address, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2"]
@@ -143,3 +143,13 @@ def test_two_signals_at_once_cancel_the_job_of_run(cluster):
         client.send_signal(number)
     assert "may still run" not in client.communicate(timeout=PATIENCE_SECONDS)[1]
     assert cluster.json("ps", "signalled")[0]["state"] == "cancelled"
+
+
+def test_down_with_stop_tasks_ends_idle_supervisors():
+    cluster = Cluster()
+    data = cluster.directory / "data"
+    cluster.up("--data", data, "--address", free_address(), "--nodes=2")
+    assert len(list(data.glob("agent/*/spawn.sock"))) == 2
+    cluster.reeve("down", "--stop-tasks", "--data", data)
+    assert not list(data.glob("agent/*/spawn.sock"))
+    cluster.close()

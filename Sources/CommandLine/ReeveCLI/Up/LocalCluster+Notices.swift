@@ -109,8 +109,8 @@ extension [LocalNode] {
       .map { JobID(String($0.prefix { $0 != "/" })).jobOfFiles + $0.drop { $0 != "/" } }
     let lines = LocalClusterNotice.end(runningTasks: tasks, stopsTasks: stopping)
     StandardError.write(lines.map { $0 + "\n" }.joined())
-    guard stopping, !tasks.isEmpty else { return tasks.count }
-    // Each node may need its whole grace period.
+    guard stopping else { return tasks.count }
+    // Each node may need its whole grace period. Supervisors without tasks end, too.
     try await withThrowingTaskGroup(of: Void.self) { group in
       for node in self { group.addTask { try node.stopTasks() } }
       try await group.waitForAll()
