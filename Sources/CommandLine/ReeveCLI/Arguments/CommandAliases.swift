@@ -61,10 +61,12 @@ enum CommandAliases {
 
   /// Whether a word is neither an option nor the value of one.
   private static func namesJob(_ words: ArraySlice<String>) -> Bool {
-    let optionsWithValue = [
-      "--cluster", "--connect-timeout", "--limit", "--node", "--format", "--state", "--user", "-o", "-u",
-    ]
-    return zip([""] + words, words).contains { $1.first != "-" && !optionsWithValue.contains($0) }
+    let predecessors = zip([""] + words, words).filter { $0.1.first != "-" }.map { $0.0 }
+    // The page takes milliseconds, so it is read only for words after options.
+    guard predecessors.allSatisfy({ $0.first == "-" }) else { return true }
+    guard !predecessors.isEmpty else { return false }
+    let page = CommandPage(CommandPath(Reeve.self, ["ps"]))
+    return !predecessors.allSatisfy(page.needsValue)
   }
 
   /// Puts an option that came before the command after the command's name.

@@ -118,7 +118,7 @@ enum ForeignWords {
         remainingWords.first == name
         ? remainingWords.dropFirst().first : remainingWords.first.map { String($0.dropFirst(name.count + 1)) }
       hint = "use \(value.flatMap { translate(name, $0) } ?? foreign)"
-    } else if optionNames.contains("retries"), let option = TaskKey.option(spelled: undashedName),
+    } else if path.hasTaskOptions, let option = TaskKey.option(spelled: undashedName),
       optionNames.contains(option)
     {
       hint = "use --\(option)"

@@ -25,6 +25,7 @@ struct CommandPath {
   var name: String { names.joined(separator: " ") }
   var isRoot: Bool { names.count == 1 }
   var isShown: Bool { command.configuration.shouldDisplay }
+  var hasTaskOptions: Bool { command == Run.self || command == Submit.self || command == SetSchedule.self }
 
   var children: [CommandPath] {
     command.configuration.subcommands.map { CommandPath($0, names: names + [$0._commandName]) }
