@@ -4,6 +4,8 @@
 // are killed first, because they may keep that pipe open. A filter then reads the end of its input, and exits.
 // The supervisor, the driver, the relay and the step server all follow this rule.
 // If a filter has to be killed, they say so in the error output. If that loses data, the command fails.
+//
+// In a stop, a filter gets no SIGTERM while its writer may still handle that signal: see `flush_stop_writers`.
 #pragma once
 
 #include <sys/stat.h>
@@ -23,6 +25,8 @@
 #define FLUSH_LOOK_MAX_MS 100
 // A longer pause counts as this, so that a stalled caller shortens no filter's time.
 #define FLUSH_PAUSE_MAX_MS 250
+// The most filters in a row that a stop spares. Each costs another look at all processes.
+#define FLUSH_CHAIN_MAX 4
 
 #define FLUSH_KILLED_LINE \
   "reeve: killed a background process that reads from a pipe, because it didn't finish in time after the command; " \
@@ -64,16 +68,22 @@ static inline uint64_t pipe_inode(int file) {
   return fstat(file, &found) == 0 && S_ISFIFO(found.st_mode) ? found.st_ino : 0;
 }
 
-static inline bool flush_reads_pipe(const struct flush *flush, pid_t pid) {
-  char path[32];
-  snprintf(path, sizeof path, "/proc/%d/fd/0", (int)pid);
+/// The same as `pipe_inode`, for a descriptor of another process.
+static inline uint64_t process_pipe_inode(pid_t pid, int file) {
+  char path[48];
+  snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, file);
   struct statx found;
-  // The input may be a file whose server doesn't answer.
-  if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &found) != 0) return false;
+  // It may be a file whose server doesn't answer.
+  if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &found) != 0) return 0;
+  return S_ISFIFO(found.stx_mode) ? found.stx_ino : 0;
+}
+
+static inline bool flush_reads_pipe(const struct flush *flush, pid_t pid) {
+  uint64_t input = process_pipe_inode(pid, STDIN_FILENO);
   for (size_t i = 0; i < flush->input_count; i++) {
-    if (flush->inputs[i] == found.stx_ino) return false;
+    if (flush->inputs[i] == input) return false;
   }
-  return S_ISFIFO(found.stx_mode);
+  return input != 0;
 }
 
 /// Sets `is_filter` in the selection. Returns whether there are any filters.
@@ -163,4 +173,53 @@ static inline bool flush_descendants(struct flush *flush, pid_t helper) {
   TREE_EACH(process, &tree) process->is_selected = process->parent == own && process->pid != helper;
   tree_select_descendants(&tree);
   return flush_look(flush, &tree);
+}
+
+// MARK: Stops
+
+static inline int inodes_compare(const void *left, const void *right) {
+  uint64_t first = *(const uint64_t *)left, second = *(const uint64_t *)right;
+  return (first > second) - (first < second);
+}
+
+/// Sets `is_filter` for the readers of the processes that outlive SIGTERM. Returns whether any of them is new.
+static inline bool flush_mark_readers(struct process_tree *tree) {
+  uint64_t *outputs = calloc(2 * tree->count + 1, sizeof *outputs);
+  if (outputs == NULL) abort();
+  size_t count = 0;
+  TREE_EACH(process, tree) {
+    if (process->reaction == REACTION_NONE && !process->is_filter) continue;
+    outputs[count++] = process_pipe_inode(process->pid, STDOUT_FILENO);
+    outputs[count++] = process_pipe_inode(process->pid, STDERR_FILENO);
+  }
+  qsort(outputs, count, sizeof *outputs, inodes_compare);
+  bool has_new = false;
+  TREE_EACH(process, tree) {
+    // The command itself is no filter, even if it reads from one of its children.
+    bool is_child = process->is_selected && process->above != NULL && process->above->is_selected;
+    if (count == 0 || !is_child || process->reaction != REACTION_NONE || process->is_filter) continue;
+    uint64_t input = process_pipe_inode(process->pid, STDIN_FILENO);
+    process->is_filter = input != 0 && bsearch(&input, outputs, count, sizeof *outputs, inodes_compare) != NULL;
+    has_new |= process->is_filter;
+  }
+  free(outputs);
+  return has_new;
+}
+
+/// Sends SIGTERM to the selection, except for filters that would die before their writers. They end with their input.
+/// False: there are none, and nothing was sent. Then signal the process groups, which also reaches newer children.
+static inline bool flush_stop_writers(struct process_tree *tree) {
+  TREE_EACH(process, tree) {
+    process->is_filter = false;
+    process->reaction = process->is_selected ? process_reaction(process->pid, SIGTERM) : REACTION_NONE;
+  }
+  int chain = 0;
+  while (chain < FLUSH_CHAIN_MAX && flush_mark_readers(tree)) chain++;
+  if (chain == 0) return false;
+  pid_t own = getpgrp();
+  // A shell comes before its children, so that it doesn't start its next command.
+  TREE_EACH_DOWN(process, tree) {
+    if (process->is_selected && !process->is_filter && process->group != own) kill(process->pid, SIGTERM);
+  }
+  return true;
 }

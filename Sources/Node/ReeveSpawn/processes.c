@@ -162,8 +162,12 @@ void processes_stop(struct task *task) {
   if (task->is_stopped_by_driver) return;
   task->has_wrapped_handler |= tree_has_wrapped_handler(tree, task->pid);
   // Without a grace period, a handler would be killed halfway.
-  if (task->own_grace_ms == 0 && task->grace_ms == 0) signal_selection(task, SIGKILL);
-  else if (task->state != TASK_RUNNING || !process_delegate_stop(task->pid)) signal_selection(task, SIGTERM);
+  if (task->own_grace_ms == 0 && task->grace_ms == 0) {
+    signal_selection(task, SIGKILL);
+    return;
+  }
+  if (task->state == TASK_RUNNING && process_delegate_stop(task->pid)) return;
+  if (!flush_stop_writers(tree)) signal_selection(task, SIGTERM);
 }
 
 static void signal_driver(const struct task *task, int number, int value) {

@@ -13,7 +13,7 @@ void processes_expire(void);
 /// Kills the guests and their descendants. See guests.h.
 void processes_kill_guests(struct task *task);
 
-/// Kills the guests, and sends SIGTERM to all other processes.
+/// Kills the guests, and sends SIGTERM to all other processes except filters. See flush.h.
 void processes_stop(struct task *task);
 
 /// Signals a `signal_target`. Without one, it signals the processes that handle the signal.

@@ -5,6 +5,8 @@
 #include <sys/resource.h>
 #include <time.h>
 
+#include "../ReeveSpawn/flush.h"
+
 // A process that hangs in the kernel is left to the supervisor after this time.
 #define KILL_WAIT_MS 5000
 
@@ -186,7 +188,10 @@ static struct process_tree *select_descendants(void) {
 
 void descendants_warn(int number) { tree_warn(select_descendants(), number); }
 
-void descendants_signal(int number) { tree_signal_groups(select_descendants(), number, 0); }
+void descendants_signal(int number) {
+  struct process_tree *tree = select_descendants();
+  if (number != SIGTERM || !flush_stop_writers(tree)) tree_signal_groups(tree, number, 0);
+}
 
 bool has_descendants_except(pid_t ignored) {
   struct process_tree *tree = select_descendants();

@@ -117,6 +117,26 @@ def test_a_paused_gang_gets_its_grace_period(cluster):
     assert lines(cluster, "gang", 4)[2:] == ["rank TERM"] * 2
 
 
+@pytest.mark.parametrize(
+    ("name", "header", "command"),
+    [
+        ("substitution", "", "exec > >(cat | tee $LOG); $PROGRAM"),
+        ("pipe", "", "$PROGRAM | tee $LOG"),
+        ("step", "#SBATCH --nodes=2", "srun -N1 -n1 $PROGRAM | tee $LOG"),
+    ],
+)
+def test_a_filter_passes_on_the_lines_after_a_stop(cluster, name, header, command):
+    (cluster.directory / "saver").write_text("trap 'sleep 0.3; echo saved; exit 143' TERM; echo started; while :; do sleep 0.1; done")
+    # The idle pipeline has no handler, so it must end long before the grace period.
+    script = f"#!/bin/bash\n{header}\nLOG={name}.log PROGRAM='sh saver'\nsleep 999 | sleep 999 &\n{command}\n"
+    (cluster.directory / "filtered.sh").write_text(script)
+    cluster.reeve("submit", f"--id={name}", "--grace=1h", f"--directory={cluster.directory}", "filtered.sh")
+    lines(cluster, f"{name}.log", 1)
+    cluster.reeve("cancel", name)
+    cluster.try_reeve("wait", name)
+    assert lines(cluster, f"{name}.log", 1) == ["started", "saved"]
+
+
 def test_a_paused_task_ends_at_its_time_limit(cluster):
     cluster.reeve("submit", "--id=paused", "--time=8s", f"--directory={cluster.directory}", "--", "bash", "listen", "task", "paused")
     starts = lines(cluster, "paused", 1)
