@@ -29,7 +29,8 @@ def site():
     site.node = site.data / "agent/node-0"
     site.node.mkdir(parents=True)
     support.output_of("mount", "-t", "tmpfs", "-o", f"size={SIZE}m,nr_inodes=8000,mode=711", "tmpfs", site.node)
-    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB")
+    (site.node / "shared").mkdir(0o700)
+    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB", f"--checkpoints={site.node}/shared")
     yield site
     support.output_of("umount", "-l", site.node)
 
@@ -76,6 +77,23 @@ def check_loss(site, jobs):
 def test_kept_outputs_count_against_their_user(site):
     with site.attack("kept-outputs"):
         check_loss(site, [leave(site, write(size, "part"), "--output=part") for size in (22, 20, 20, 18)])
+
+
+def test_this_attempt_and_the_next_show_that_their_checkpoint_was_removed(site):
+    seen = site.eve.directory / "seen"
+    save = "head -c 22M /dev/urandom >state/a; reeve task checkpoint"
+    first = f"{save}; {save}; rm state/a; {write(34, 'a')}; until [ -e {seen} ]; do sleep 0.1; done; rm a; exit 1"
+    job = site.eve.submit("--checkpoint=state", "--retries=1", "--", "sh", "-c", f"[ -e {seen} ] && sleep 1000; {first}")
+
+    def shows_loss(attempts):
+        task = site.eve.json("show", f"{job}/sh")
+        return task["attempts"] == attempts and "removed from a full disk" in (task["checkpointProblem"] or "")
+
+    support.wait_for("the loss", lambda: shows_loss(1))
+    seen.touch()
+    support.wait_for("the loss in the next attempt", lambda: shows_loss(2))
+    site.eve.reeve("cancel", job)
+    site.eve.try_reeve("wait", job)
 
 
 @pytest.mark.long

@@ -28,6 +28,7 @@ extension CheckpointCopies {
   private func handOver(_ task: TaskNumber) async -> Bool {
     guard let localCheckpoints = try? store.list("\(task)") else { return false }
     guard let newest = localCheckpoints.max(), handedOver[task] != newest else { return true }
+    if store.isEvicted(newest, of: "\(task)") { return true }
     if await isNeeded(task), await send(newest, of: task) != nil { return false }
     handedOver.insert(newest, for: task)
     return true

@@ -195,7 +195,7 @@ final class CheckpointCopies: Sendable {
         log.info("checkpoint fetch failed, retrying", metadata: ["task": "\(task)", "reason": "\(failure)"])
         throw Interrupted()
       }
-      problem = "checkpoint \(checkpoint) is unavailable, so the previous one is used: \(failure)"
+      problem = "checkpoint \(checkpoint) is unavailable, so it is skipped: \(failure)"
     }
     return problem
   }
@@ -256,7 +256,9 @@ final class CheckpointCopies: Sendable {
 
   /// Keeps a copy for another agent, unless this machine will be taken away.
   func accept(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
-    if isInterrupted.value != true, try !store.list("\(task)").contains(checkpoint) {
+    if isInterrupted.value != true,
+      try !store.list("\(task)").contains(checkpoint) || store.isEvicted(checkpoint, of: "\(task)")
+    {
       try await fetchCheckpoint(checkpoint, of: task, from: address)
     }
     // The notice may have come during the transfer.

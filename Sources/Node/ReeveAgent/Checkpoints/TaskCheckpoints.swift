@@ -157,6 +157,20 @@ final class TaskCheckpoints: Sendable {
     if remoteCopies != nil { for attempt in attempts { copy(attempt) } }
   }
 
+  /// Tells the attempts that a full disk has cost them these directories of the store. They save again when that is due.
+  func recordEviction(of directories: [String]) {
+    let names = Set(directories.map { URL(filePath: $0).lastPathComponent })
+    rows.withLock { rows in
+      for (attempt, row) in rows where names.contains(Checkpoint.directoryName(of: row.key)) {
+        rows[attempt]?.stamp = nil
+        rows[attempt]?.status = CheckpointStatus(
+          resumedFrom: row.status.resumedFrom,
+          problem: "the last checkpoint was removed from a full disk"
+        )
+      }
+    }
+  }
+
   /// The tasks whose last checkpoint is on its way to another node.
   var tasksBeingCopied: Set<TaskNumber> {
     rows.withLock { Set($0.values.filter { $0.copying != nil }.map(\.task)) }
@@ -203,7 +217,7 @@ final class TaskCheckpoints: Sendable {
         return
       } catch {
         guard error.kind == .damaged else { throw error }
-        recordProblem(attempt, "checkpoint \(checkpoint) is damaged, so the previous one is used: \(error)")
+        recordProblem(attempt, "checkpoint \(checkpoint) is unusable, so it is skipped: \(error)")
         try archive.remove(directory)
         try archive.make(directory)
       }

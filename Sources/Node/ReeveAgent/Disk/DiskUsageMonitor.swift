@@ -139,6 +139,7 @@ struct DiskUsageMonitor: Sendable {
         attempts.append(attempt)
       case .files(let files):
         for event in disk.remove(files) { post(event) }
+        if files.content == .checkpoints { processes.live.checkpoints.recordEviction(of: files.paths) }
         disk.log.notice(
           "files removed early",
           metadata: [

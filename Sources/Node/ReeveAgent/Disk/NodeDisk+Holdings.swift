@@ -106,7 +106,8 @@ extension NodeDisk {
       return drivers.images.stored.map(\.key).filter {
         DriverDirectory.cacheName(of: $0.driver, for: try? sandboxes.accounts.account(of: $0.owner)) == cache
       }.map { .driver(.removed($0)) }
-    case .input, .checkpoints, .remains: for path in files.paths { archive.delete(path) }
+    case .checkpoints: for path in files.paths { CheckpointDirectory.evict(path) { archive.delete($0) } }
+    case .input, .remains: for path in files.paths { archive.delete(path) }
     }
     return names.isEmpty ? [] : [.dataLost(names)]
   }

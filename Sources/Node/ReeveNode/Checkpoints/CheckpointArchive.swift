@@ -110,6 +110,9 @@ package struct CheckpointArchive: Sendable {
   /// Reads the whole archive and verifies its checksum.
   /// - Throws: `.damaged` if the archive is incomplete or corrupt.
   package static func check(_ archive: String) throws(DataError) {
+    if CheckpointDirectory.isEvicted(at: archive) {
+      throw DataError(.damaged, "it was removed from a full disk")
+    }
     let status = try run("zstd --test --progress \"$ARCHIVE\"", ["ARCHIVE": archive])
     guard status.code != 0 else { return }
     throw DataError(.damaged, status.message)

@@ -116,6 +116,25 @@ package struct CheckpointDirectory: CheckpointStore {
     return FileReader(file, size: stamp.size)
   }
 
+  /// Frees the directory of a task with `delete`. The newest checkpoint stays as an empty file, so that the next
+  /// attempt can report the loss on any node. A second eviction removes that file, too.
+  package static func evict(_ directory: String, delete: (String) -> Void) {
+    let newest = (try? Files.list(directory))?.compactMap { Checkpoint(fileName: $0) }.max()
+    let path = newest.map { "\(directory)/\($0.fileName)" }
+    let wasEvicted = path.map { isEvicted(at: $0) } ?? false
+    delete(directory)
+    guard let path, !wasEvicted else { return }
+    try? Files.makeDirectory(directory)
+    try? Files.makeEmptyFile(path)
+  }
+
+  static func isEvicted(at path: String) -> Bool { FileStamp(path: path)?.size == 0 }
+
+  /// Whether only the name of a checkpoint is left.
+  package func isEvicted(_ checkpoint: Checkpoint, of task: String) -> Bool {
+    Self.isEvicted(at: path(checkpoint, of: task))
+  }
+
   /// Returns the seconds since each task's directory last changed, by directory name.
   package func ages() throws(DataError) -> [String: Int] {
     do throws(FileError) {
