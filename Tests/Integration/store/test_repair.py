@@ -295,3 +295,16 @@ def test_no_master_keeps_a_result_from_after_the_backup():
     first.wait(PATIENCE_SECONDS)
     assert cluster.exit_code("b") == 7
     cluster.close()
+
+
+def test_a_leader_writes_a_damaged_list_of_files_again():
+    cluster = Damaged()
+    cluster.start_master()
+    cluster.start_node()
+    cluster.do("run", "--output", "listed-file", "--", "touch", "listed-file")
+    [path] = wait_for("the details", lambda: list(cluster.directory.glob("a/master/history/*.details")))
+    wait_for("the list", lambda: b"listed-file" in path.read_bytes())
+    flip(path, path.read_bytes().rindex(b"listed-file"))
+    wait_for("the repair", lambda: "damaged results written again" in cluster.log("a"))
+    assert b"listed-file" in path.read_bytes() and "damaged" not in cluster.try_reeve("store", "check").stderr
+    cluster.close()

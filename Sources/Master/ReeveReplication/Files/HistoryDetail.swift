@@ -29,10 +29,24 @@ enum HistoryDetail {
 
   /// - Returns: `nil` if the bytes are damaged.
   static func decode(_ bytes: [UInt8]) -> TaskEnd.Detail? {
-    guard bytes.count >= headBytes,
-      number(bytes, 4, UInt32.self) == bytes[8...].withUnsafeBytes({ CRC32C.checksum($0) })
-    else { return nil }
+    guard hasRightChecksum(bytes) else { return nil }
     return try? TaskEnd.Detail(serialized: Array(bytes[headBytes...]))
+  }
+
+  /// Whether the file has damaged details of this task at an offset. It may also end there, or have those of another task.
+  static func isDamaged(at offset: Int, in file: borrowing Descriptor, of task: TaskNumber) throws -> Bool {
+    let head = try file.read(headBytes, at: offset)
+    guard head.count == headBytes else { return false }
+    // The damage may be in the task's number. The checksum then shows the owner.
+    let ownHead = Array(head[..<8]) + bytes(of: task.rawValue)
+    guard let count = length(ownHead, of: task) else { return head == ownHead }
+    let rest = try file.read(count - headBytes, at: offset + headBytes)
+    return hasRightChecksum(ownHead + rest) != (head == ownHead)
+  }
+
+  private static func hasRightChecksum(_ bytes: [UInt8]) -> Bool {
+    bytes.count >= headBytes
+      && number(bytes, 4, UInt32.self) == bytes[8...].withUnsafeBytes { CRC32C.checksum($0) }
   }
 
   private static func bytes(of value: some FixedWidthInteger) -> [UInt8] {

@@ -16,7 +16,7 @@ package struct HistoryScan {
       let offset = HistoryRecord.offset(of: task)
       let record =
         try record ?? HistoryRecord(segment.records(bytes: HistoryRecord.bytes, at: offset), at: 0, of: task)
-      if let record, try record.detail == 0 || segment.detail(of: record, withFiles: false) != nil { return }
+      if let record, try record.detail == 0 || segment.hasIntactDetail(of: record) { return }
       tasks.append(task)
     }
     return tasks

@@ -53,6 +53,13 @@ final class HistorySegment: Sendable {
     return whole
   }
 
+  /// Whether the details of a record are intact, with the list of files that may follow them.
+  func hasIntactDetail(of record: HistoryRecord) throws -> Bool {
+    var offset = Int(record.detail)
+    guard try detail(of: record, at: &offset) != nil else { return false }
+    return try !HistoryDetail.isDamaged(at: offset, in: details, of: record.end.task)
+  }
+
   private func detail(of record: HistoryRecord, at offset: inout Int) throws -> TaskEnd.Detail? {
     guard offset > 0,
       let count = HistoryDetail.length(
