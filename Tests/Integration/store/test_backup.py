@@ -82,6 +82,22 @@ def test_a_job_with_the_id_of_a_lost_job_lacks_its_files():
     cluster.close()
 
 
+def test_a_new_standby_is_behind_only_by_the_turns_since_a_restore():
+    cluster = Servers()
+    store = start_etcd(cluster)
+    cluster.start_master(store)
+    cluster.reeve("store", "save", "backup", store)
+    cluster.stop()
+    cluster.reeve("store", "restore", "backup", store, "--yes")
+    cluster.start_master(store)
+    # The record of a standby that hasn't read the journal yet.
+    address = free_address()
+    cluster.output("etcdctl", "put", f"/test/masters/{address}", f"1 1 0 {address} -".ljust(256))
+    [behind] = [master["behind"] for master in cluster.json("masters") if master["address"] == address]
+    assert 0 < behind < 1000
+    cluster.close()
+
+
 @pytest.mark.long
 def test_masters_on_other_machines_follow_a_restore_in_etcd():
     cluster = Servers()

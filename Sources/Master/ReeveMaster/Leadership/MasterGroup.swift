@@ -56,10 +56,12 @@ package struct MasterGroup: Sendable {
     get async {
       let position = position()
       return await records().enumerated().map { i, record in
-        MasterView(
+        // A standby reports 0 until it has caught up. The positions that a restore has skipped aren't turns.
+        let behind = (position - min(record.count, position)) % StoreRestore.positionsPerTerm
+        return MasterView(
           address: record.address,
           isLeading: i == 0,
-          behind: i == 0 ? 0 : Int(position - min(record.count, position)),
+          behind: i == 0 ? 0 : Int(behind),
           pid: Int(record.process.pid),
           http: record.http,
           faults: record.faults,
