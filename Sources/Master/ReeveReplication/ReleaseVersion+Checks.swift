@@ -19,7 +19,8 @@ extension ReleaseVersion {
   package func mismatch(of subject: String) -> JournalError {
     let hint =
       if self > .current {
-        "use Reeve \(seriesName), or go back with `reeve store restore` and a backup of an earlier version"
+        "use Reeve \(seriesName), or a later version if `reeve masters` shows one; "
+          + "to go back, use `reeve store restore` with a backup of an earlier version"
       } else if self < .baseline {
         "finish its jobs with the build that wrote it, then use a new data directory"
       } else {

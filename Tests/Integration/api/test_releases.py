@@ -88,5 +88,5 @@ def test_files_of_a_later_version_are_rejected_and_stay_intact():
     for command in ["master", "token replace --yes", "store restore backup"]:
         ended = cluster.try_reeve(*command.split())
         assert ended.returncode and f"has version 9.7, but this is Reeve {current_version()}" in ended.stderr
-        assert "use Reeve 9.7" in ended.stderr
+        assert "use Reeve 9.7, or a later version if `reeve masters` shows one" in ended.stderr
     assert change_times() == before
