@@ -83,6 +83,16 @@ def test_the_old_version_changes_nothing_after_the_confirmation(store):
     assert cluster.has_result("before") and cluster.has_result("confirmed")
 
 
+@with_three_versions
+def test_a_backup_that_is_too_old_asks_for_no_confirmation():
+    cluster = upgraded(MixedCluster("files"))
+    way_back = json.loads(checked_output(cluster.confirm()))["backup"]
+    shutil.copy(cluster.directory / way_back, cluster.data("m1") / "import.backup")
+    cluster.install(TOO_NEW, "m1")
+    (line,) = [line for line in cluster.log("m1").splitlines() if "backup not imported" in line]
+    assert "import a later backup" in line and "masters confirm" not in line
+
+
 @each_store
 def test_a_later_backup_is_imported_only_after_the_confirmation(store):
     cluster = upgraded(MixedCluster(store))

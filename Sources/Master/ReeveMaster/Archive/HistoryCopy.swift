@@ -212,13 +212,21 @@ extension MasterFiles {
     let path = layout.backupToImport
     guard FileManager.default.fileExists(atPath: path) else { return }
     do {
+      let version = try BackupFile.version(of: path)
+      // The usual hint is to confirm the next version, which this cluster has done already.
+      if version.isReadable, !version.isWritable {
+        throw JournalError(
+          .olderFormat,
+          version.mismatch(of: "the backup").message,
+          hint: "import a later backup, or remove the file"
+        )
+      }
       let summary = try BackupFile.read(.summary, in: path) { _ in }
       let backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
       guard backup.cluster == cluster else {
         throw JournalError(.otherCluster, "the backup is from another cluster")
       }
       // The import would migrate the archive, and the previous version couldn't continue the cluster.
-      let version = try BackupFile.version(of: path)
       guard try hasConfirmed(version) else {
         throw JournalError(
           .newerFormat,
