@@ -1,8 +1,10 @@
 """Wrong versions and interrupted migrations. Each message names both versions and the next step, and no data is lost."""
 
+import contextlib
 import json
 import shutil
 import signal
+import sqlite3
 
 import pytest
 from mixed import NEW, OLD, TOO_NEW, MixedCluster, checksums
@@ -91,6 +93,15 @@ def test_a_backup_that_is_too_old_asks_for_no_confirmation():
     cluster.install(TOO_NEW, "m1")
     (line,) = [line for line in cluster.log("m1").splitlines() if "backup not imported" in line]
     assert "import a later backup" in line and "masters confirm" not in line
+
+
+def test_the_confirmation_warns_of_an_incomplete_backup():
+    cluster = upgraded(MixedCluster("files"))
+    with contextlib.closing(sqlite3.connect(cluster.archive("m1"), PATIENCE_SECONDS, isolation_level=None)) as database:
+        database.execute("UPDATE status SET is_complete = 0")
+    cluster.install(NEW, *cluster.commands)
+    ended = cluster.confirm()
+    assert ended.returncode == 0 and "old jobs may be missing" in ended.stderr
 
 
 @each_store

@@ -25,12 +25,22 @@ struct ConfirmUpgrade: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let result = try await connection.with { try await $0.confirmUpgrade(to: version) }
+    let (result, leader) = try await connection.with { client in
+      let result = try await client.confirmUpgrade(to: version)
+      let list = try? await client.call { try await $0.cluster.listMasters(.init(), options: $0.options) }
+      return (result, list?.masters.first)
+    }
     output.report(
       [Field("clusterVersion", .text(result.clusterVersion)), Field("backup", .text(result.backupPath))],
       line: "The cluster has version \(result.clusterVersion)"
         + (result.backupPath.isEmpty ? "" : "; the leader keeps the earlier state in \(result.backupPath)")
     )
+    if !result.backupPath.isEmpty, leader?.faults.contains("archive") == true {
+      StandardError.notice(
+        "warning: old jobs may be missing from this backup, because the leader's archive is incomplete",
+        hint: "keep your earlier backups"
+      )
+    }
     return ExitStatus.done
   }
 }
