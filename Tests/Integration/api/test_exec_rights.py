@@ -1,6 +1,7 @@
 """Root enters the task of an ordinary user, and must get no more than that task has."""
 
 import pwd
+import re
 
 import pytest
 from support import BASE, Cluster, free_address, wait_for
@@ -34,3 +35,12 @@ def test_the_commands_in_a_step_act_as_its_owner():
     script = f"scancel {other}; srun --jobid={other} id; env -i $(which squeue) -h --me -o %u; squeue -h -j {other} -o %T"
     seen = cluster.output(BASE / "links/srun", "-N2", "--export=NONE", "sh", "-c", script, user="daemon")
     assert sorted(seen.split()) == ["RUNNING", "RUNNING", "daemon", "daemon"]
+
+
+def test_scancel_names_each_job_that_it_may_not_cancel():
+    cluster = Cluster(BASE, REEVE_DATA=BASE / "denied")
+    cluster.up("--nodes", "1", "--address", free_address(), "--min-free-disk", "0B")
+    cluster.reeve("slurm", "install", BASE / "commands")
+    jobs = [cluster.output(BASE / "commands/sbatch", "--parsable", "-H", "--wrap", "true", user="bin").strip() for _ in range(2)]
+    ended = cluster.run(BASE / "commands/scancel", "--user=bin", user="daemon")
+    assert ended.returncode == 1 and re.findall(r"job id (\d+): Access/permission denied", ended.stderr) == jobs

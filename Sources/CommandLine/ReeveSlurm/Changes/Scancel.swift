@@ -56,7 +56,9 @@ enum Scancel: SlurmCommand {
       } catch let refusal as Refusal where refusal.code != .unavailable {
         // Filters alone mean the jobs that the caller may change.
         if refusal.code == .denied, selection.ids.isEmpty, selection.users.isEmpty { continue }
-        SlurmError("Kill job error on job id \(group.name): \(refusal.slurmText)").report()
+        for name in group.names {
+          SlurmError("Kill job error on job id \(name): \(refusal.slurmText)").report()
+        }
         status = 1
       }
     }
