@@ -33,6 +33,7 @@ SCRIPTS = {
     "streams": ("seq 99999 | srun -N2 -n3 -l sh -c 'wc -l; exit $SLURM_PROCID' >o; echo $?; sort o", "2 0: 99999 1: 99999 2: 99999"),
     "literal words": ("srun echo '%{job}' --jobid", "%{job} --jobid"),
     "shell": ("echo 'srun -N1 -r1 printenv SLURM_NNODES; exit 3' | SHELL=/bin/sh salloc -N2; echo $?", "1 3"),
+    "forecast": ("srun --test-only -J trial echo ran 2>&1 | head -1 | cut -d' ' -f-5; squeue -h -t all -n trial", "srun: Job 0 to start"),
     "no exports": ("srun -N2 -J bare --export=NONE squeue -h --me -n bare -o %j", "bare bare"),
     "login shell": ("srun -N2 -J login bash -lc 'env squeue -h -n login -o %j'", "login login"),
     "no variables": (

@@ -4,6 +4,7 @@ import ReeveAPI
 import ReeveClient
 import ReeveConsole
 import ReeveJobFile
+import ReeveModel
 import SwiftProtobuf
 
 /// Runs a step: in the enclosing job, in the job of `--jobid`, or in a new one.
@@ -30,6 +31,7 @@ enum Srun: SlurmCommand {
     case quiet = "quiet|Q"
     case disableStatus = "disable-status|X"
     case quitOnInterrupt = "quit-on-interrupt"
+    case testOnly = "test-only"
     case pty, overlap, exact, whole
   }
 
@@ -43,6 +45,14 @@ enum Srun: SlurmCommand {
   }
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
+    guard !arguments.has(.specific(.testOnly)) else {
+      let job = try await request(of: arguments).job(called: "srun", on: cluster)
+      try await cluster.printForecast(
+        of: job,
+        command: ["srun"] + arguments.operands.map(Placeholders.escaping)
+      )
+      return 0
+    }
     guard let program = arguments.operands.first else {
       throw SlurmError(verbatim: "srun: fatal: No command given to execute.")
     }
@@ -65,15 +75,8 @@ enum Srun: SlurmCommand {
       )
       .perform(start)
     }
-    var request = SlurmRequest()
-    // For `srun`, these names mean something else, or nothing.
-    try request.read(
-      variablesWithPrefix: "SLURM_",
-      except: [.array, .error, .export, .input, .openMode, .output, .wait]
-    )
-    try request.read(words: arguments.words(where: \.describesJob))
     let job = try await InteractiveJob(
-      request,
+      request(of: arguments),
       command: ["srun"] + arguments.words { !$0.describesJob } + command,
       called: String(program.split(separator: "/").last ?? ""),
       kind: .step,
@@ -81,6 +84,17 @@ enum Srun: SlurmCommand {
       on: cluster
     )
     return try await job.run(inTerminal: hasTerminal, readsInput: readsInput)
+  }
+
+  private static func request(of arguments: GetoptArguments<Option>) throws -> SlurmRequest {
+    var request = SlurmRequest()
+    // For `srun`, these names mean something else, or nothing.
+    try request.read(
+      variablesWithPrefix: "SLURM_",
+      except: [.array, .error, .export, .input, .openMode, .output, .wait]
+    )
+    try request.read(words: arguments.words(where: \.describesJob))
+    return request
   }
 
   private static func runningTask(_ text: String, on cluster: SlurmCluster) async throws

@@ -26,7 +26,10 @@ enum Sbatch: SlurmCommand {
     job.notes.scriptPath = try arguments.operands.first.map(SubmitterContext.absolutePath) ?? ""
     let words = Array(arguments.operands.dropFirst())
     let command = request.command(of: script, name: name, arguments: words, in: job, isLiteral: true)
-    guard request[.testOnly] == nil else { return try await test(job, command: command, on: cluster) }
+    guard request[.testOnly] == nil else {
+      try await cluster.printForecast(of: job, command: command)
+      return 0
+    }
     let id = try await cluster.submit(Reeve_Api_V1_JobSpec(job, command: command)).jobID
     if request[.quiet] == nil {
       StandardOutput.line(request[.parsable] == nil ? "Submitted batch job \(id)" : id)
@@ -84,30 +87,6 @@ enum Sbatch: SlurmCommand {
         )
       }
     }
-  }
-
-  /// Prints the forecast of the job. It has no number, so the line has 0 in its place.
-  private static func test(_ job: JobSpec, command: [String], on cluster: SlurmCluster) async throws -> Int32
-  {
-    let request = Reeve_Api_V1_CreateJobRequest.with { $0.spec = Reeve_Api_V1_JobSpec(job, command: command) }
-    let forecast: Reeve_Api_V1_Forecast
-    do {
-      forecast = try await cluster.call { try await $0.jobs.forecastNewJob(request, options: $0.options) }
-    } catch let refusal as Refusal { throw SlurmError(submission: refusal) }
-    let task = job.templates[0]
-    let style = try SlurmStyle(.scontrol)
-    let partition = task[slurm: .partition]
-    let start = style.time(forecast.start.likelyTime.wall.microseconds)
-    let cpus = (task.resources.cpuMillis + 999) / 1_000 * Int64(task.nodes)
-    let nodes = forecast.nodes.isEmpty ? "(null)" : HostList.compress(forecast.nodes)
-    SlurmProgram.notice(
-      "Job 0 to start at \(start) using \(cpus) processors on nodes \(nodes) in partition "
-        + (partition ?? SlurmVariable.defaultPartition)
-    )
-    if !forecast.start.hasLikelyTime {
-      forecast.sentences(at: WallTime(microseconds: style.now)).forEach(SlurmProgram.notice)
-    }
-    return 0
   }
 
   /// - Returns: the highest exit code of the job's tasks. 1: a task has ended in another way.

@@ -1,6 +1,7 @@
 import GRPCCore
 import ReeveAPI
 import ReeveClient
+import ReeveJobFile
 import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
@@ -14,6 +15,28 @@ extension SlurmCluster {
       return job
     } catch let refusal as Refusal {
       throw SlurmError(submission: refusal)
+    }
+  }
+
+  /// Prints the forecast of the job. It has no number, so the line has 0 in its place.
+  func printForecast(of job: JobSpec, command: [String]) async throws {
+    let request = Reeve_Api_V1_CreateJobRequest.with { $0.spec = Reeve_Api_V1_JobSpec(job, command: command) }
+    let forecast: Reeve_Api_V1_Forecast
+    do {
+      forecast = try await call { try await $0.jobs.forecastNewJob(request, options: $0.options) }
+    } catch let refusal as Refusal { throw SlurmError(submission: refusal) }
+    let task = job.templates[0]
+    let style = try SlurmStyle(.scontrol)
+    let partition = task[slurm: .partition]
+    let start = style.time(forecast.start.likelyTime.wall.microseconds)
+    let cpus = (task.resources.cpuMillis + 999) / 1_000 * Int64(task.nodes)
+    let nodes = forecast.nodes.isEmpty ? "(null)" : HostList.compress(forecast.nodes)
+    SlurmProgram.notice(
+      "Job 0 to start at \(start) using \(cpus) processors on nodes \(nodes) in partition "
+        + (partition ?? SlurmVariable.defaultPartition)
+    )
+    if !forecast.start.hasLikelyTime {
+      forecast.sentences(at: WallTime(microseconds: style.now)).forEach(SlurmProgram.notice)
     }
   }
 }
