@@ -64,6 +64,7 @@ final class ProcessExecutor: Executor {
       socket: TaskSocket.path(in: options.data),
       units: options.membership.units,
       cpuMillis: options.membership.resources.cpuMillis,
+      partitions: options.membership.attributes.filter { $0.name == "partition" }.map(\.value),
       filtersGPUs: gpuFilter != nil
     )
     self.log = log

@@ -12,6 +12,7 @@ struct TaskEnvironment {
   private let overridingVariables: [String]
   private let directory: String
   private let nodeCPUs: Int64
+  private let partitions: [String]
   let shortPath: ShortSlotsPath
   private let slurm: SlurmCommands
   /// The GPUs of the machine. `nil`: there are none.
@@ -60,6 +61,7 @@ struct TaskEnvironment {
   ///   - socket: The path of the socket for requests of tasks.
   ///   - units: The custom resources of the node.
   ///   - cpuMillis: The CPUs of the node.
+  ///   - partitions: The node's values of the attribute `partition`.
   ///   - filtersGPUs: Whether a task can open only its own GPUs.
   init(
     node: String,
@@ -67,6 +69,7 @@ struct TaskEnvironment {
     socket: String?,
     units: [CustomResourceAmount],
     cpuMillis: Int64,
+    partitions: [String],
     filtersGPUs: Bool
   ) {
     let path = Self.searchPath(Self.defaultPath)
@@ -78,6 +81,7 @@ struct TaskEnvironment {
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.filtersGPUs = filtersGPUs
     self.directory = directory
+    self.partitions = partitions
     nodeCPUs = cpuMillis / 1_000
     shortPath = ShortSlotsPath(in: directory)
     slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
@@ -151,6 +155,10 @@ struct TaskEnvironment {
     // Drivers and `srun` renumber the GPUs, so these marks have no values.
     marks += unitVariables.map { String($0.variableName) } + template.secrets
     if isForSlurm {
+      if let requested = template[slurm: .partition], requested.contains(",") {
+        let partition = SlurmVariable.partition(among: requested, ofNode: partitions)
+        variables = variables.overridden(by: ["\(SlurmVariable.partition.rawValue)=\(partition)"])
+      }
       variables = slurm.prependingToPath(by: variables, of: spawn)
       let added = Set(variables).subtracting(inherited.variables).sorted()
       marks += added.filter { $0.hasPrefix("SLURM") || $0.hasPrefix("BASH_") }.map(\.mark)

@@ -34,6 +34,7 @@ SCRIPTS = {
     "literal words": ("srun echo '%{job}' --jobid", "%{job} --jobid"),
     "shell": ("echo 'srun -N1 -r1 printenv SLURM_NNODES; exit 3' | SHELL=/bin/sh salloc -N2; echo $?", "1 3"),
     "forecast": ("srun --test-only -J trial echo ran 2>&1 | head -1 | cut -d' ' -f-5; squeue -h -t all -n trial", "srun: Job 0 to start"),
+    "partition": ("srun -N2 -p a,b printenv SLURM_JOB_PARTITION", "a a"),
     "no exports": ("srun -N2 -J bare --export=NONE squeue -h --me -n bare -o %j", "bare bare"),
     "login shell": ("srun -N2 -J login bash -lc 'env squeue -h -n login -o %j'", "login login"),
     "no variables": (

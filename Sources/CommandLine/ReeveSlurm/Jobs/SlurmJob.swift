@@ -97,8 +97,7 @@ struct SlurmJob: Sendable {
 
   /// Keeps the first of the requested partitions that its node has. `ofNode` is comma-separated.
   mutating func choosePartition(among ofNode: String) {
-    let requested = [partitions].splitAtCommas
-    partitions = requested.first(where: [ofNode].splitAtCommas.contains) ?? requested[0]
+    partitions = SlurmVariable.partition(among: partitions, ofNode: [ofNode].splitAtCommas)
   }
 
   /// Adds a later range of the same array. `false`: it needs a line of its own.

@@ -34,6 +34,12 @@ package enum SlurmVariable: String, Sendable {
     [jobID.output("\(task)"), arrayJobID.output("\(job)")]
   }
 
+  /// The partition of a started job: the first of the comma-separated ones that its node has.
+  package static func partition(among requested: String, ofNode available: [String]) -> String {
+    let names = [requested].splitAtCommas
+    return names.first(where: available.contains) ?? names[0]
+  }
+
   /// The beginnings of the variables that Slurm or Reeve sets in jobs and steps.
   private static let jobPrefixes =
     [
