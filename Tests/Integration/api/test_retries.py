@@ -2,6 +2,7 @@
 import json
 import re
 import shlex
+from datetime import datetime
 
 import pytest
 from reflected import Client
@@ -39,6 +40,16 @@ def test_script_for_slurm_sees_its_new_request(api_cluster):
     api_cluster.reeve("retry", "--completed", "amounts", "--cpus", "2", "--memory", "200MiB")
     api_cluster.reeve("wait", "amounts")
     assert path.with_suffix(".out").read_text().split()[-2:] == ["2", "200"]
+
+
+def test_slurm_shows_the_time_of_a_retry(api_cluster):
+    api_cluster.reeve("slurm", "install", "links")
+    job = api_cluster.reeve("submit", "-q", "--retries=1", "--retry-delay=5m", "--", "false").strip()
+    wait_for("the failure", lambda: "Reason=BeginTime" in api_cluster.output("links/scontrol", "show", "job", job))
+    times = re.search(r"SubmitTime=(\S+) EligibleTime=(\S+)", api_cluster.output("links/scontrol", "show", "job", job)).groups()
+    submitted, eligible = map(datetime.fromisoformat, times)
+    assert 300 <= (eligible - submitted).total_seconds() < 600
+    api_cluster.reeve("cancel", job)
 
 
 def test_resize_reaches_running_and_pending_tasks(api_cluster):

@@ -153,8 +153,16 @@ struct SpanScan {
       addAttempt(of: task, to: &span)
     } else if !span.state.isTerminal {
       span.pendingReason = reason(of: run, in: job)
+      if span.restarts > 0 { span.entry.beginTime = max(span.entry.beginTime, retryTime(at: first, of: job)) }
     }
     return span
+  }
+
+  /// The end of the delay before a task's retry. `.none`: it had no delay.
+  private func retryTime(at index: Int, of job: Job) -> WallTime {
+    guard let retry = state.retryStates[job.task(index)], retry.retriedAt != .none else { return .none }
+    let delay = retry.delay(by: state.templates[job.template(at: index).index].retry)
+    return WallTime(microseconds: retry.retriedAt.microseconds.saturatingAdd(delay.microseconds))
   }
 
   private func addAttempt(of task: TaskNumber, to span: inout TaskSpan) {
