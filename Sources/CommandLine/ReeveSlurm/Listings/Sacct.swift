@@ -150,10 +150,7 @@ enum Sacct: SlurmCommand {
     let delimiter = arguments[.delimiter] ?? "|"
     let last = arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? delimiter : nil
     return try SlurmTable(fields: fields, separators: last.map { (delimiter, $0) }) { name in
-      let matches = known.filter { $0.name.lowercased().hasPrefix(name.lowercased()) }
-      guard let match = matches.min(by: { $0.name.count < $1.name.count }) else {
-        throw SlurmError("Invalid field requested: \"\(name)\"")
-      }
+      let match = try known.field(abbreviated: name) { $0.name }
       return .init(field: match.field, title: match.name, width: match.field.width)
     }
   }

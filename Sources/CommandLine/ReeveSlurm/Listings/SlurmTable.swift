@@ -118,6 +118,15 @@ struct SlurmTable<Field> {
 }
 
 extension Array {
+  /// The field of an accounting command with the shortest name that has this prefix, in any case.
+  func field(abbreviated prefix: String, name: (Element) -> String) throws(SlurmError) -> Element {
+    let matches = filter { name($0).lowercased().hasPrefix(prefix.lowercased()) }
+    guard let match = matches.min(by: { name($0).count < name($1).count }) else {
+      throw SlurmError("Invalid field requested: \"\(prefix)\"")
+    }
+    return match
+  }
+
   /// Sorts by a list of letters such as `P,-t`. Texts that begin with a digit count as numbers.
   func sorted(byLetters order: String, _ field: (String) throws -> (Element) -> String) rethrows -> Self {
     var sorted = [Int](indices)

@@ -89,10 +89,7 @@ enum Sstat: SlurmCommand {
     if names.hasField("all") { names = fields.map(\.name) }
     let last = arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? "|" : nil
     return try SlurmTable(fields: names, separators: last.map { ("|", $0) }) { name in
-      let matches = fields.filter { $0.name.lowercased().hasPrefix(name.lowercased()) }
-      guard let match = matches.min(by: { $0.name.count < $1.name.count }) else {
-        throw SlurmError("Invalid field requested: \"\(name)\"")
-      }
+      let match = try fields.field(abbreviated: name) { $0.name }
       return .init(
         field: match.value,
         title: match.name,
