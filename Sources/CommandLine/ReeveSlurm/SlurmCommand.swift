@@ -39,7 +39,7 @@ extension SlurmCommand {
     }
     for (name, option) in optionsByVariable {
       guard let value = try ProcessEnvironment.value(of: name), !value.isEmpty else { continue }
-      if option.needsValue || !["0", "false", "no"].contains(value.lowercased()) {
+      if option.needsValue || !value.meansOff {
         arguments.setDefault(value, of: option, spelling: name)
       }
     }
@@ -60,4 +60,9 @@ extension SlurmCommand {
       \(options.sorted().joined())
       """
   }
+}
+
+extension String {
+  /// Whether this value of a variable turns an option without a value off.
+  var meansOff: Bool { ["0", "false", "no"].contains(lowercased()) }
 }

@@ -28,9 +28,7 @@ enum Scancel: SlurmCommand {
   ]
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
-    if let value = try ProcessEnvironment.value(of: "SCANCEL_INTERACTIVE"),
-      !["", "0", "false"].contains(value.lowercased())
-    {
+    if let value = try ProcessEnvironment.value(of: "SCANCEL_INTERACTIVE"), !value.isEmpty, !value.meansOff {
       throw SlurmError("SCANCEL_INTERACTIVE is set, but Reeve can't ask for each job; unset it")
     }
     var selection = try selection(of: arguments)

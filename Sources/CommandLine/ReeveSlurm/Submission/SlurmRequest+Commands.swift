@@ -24,7 +24,7 @@ extension SlurmRequest {
       guard !skipped.contains(option), let value = try ProcessEnvironment.value(of: prefix + name) else {
         return nil
       }
-      let isOff = option.needsValue ? value.isEmpty : ["0", "no"].contains(value.lowercased())
+      let isOff = option.needsValue ? value.isEmpty : value.meansOff
       return isOff ? nil : SlurmArgument(option, spelling: prefix + name, value: value)
     }
     try read(all: arguments)
