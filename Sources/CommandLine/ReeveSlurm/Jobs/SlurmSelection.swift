@@ -61,10 +61,11 @@ struct SlurmSelection: Sendable {
   /// The lines by job and index. An unknown ID has none.
   func jobs(in client: ClusterClient) async throws -> [SlurmJob] {
     guard !needsReservation else { return [] }
-    let allNodes = nodes.isEmpty && !needsHosts ? [] : try await client.nodes()
+    let knownNodes = nodes.isEmpty && !needsHosts ? nil : try await client.nodes()
+    let allNodes = knownNodes ?? []
     var selection = self
     selection.nodes = nodes.flatMap { [$0] + allNodes.named($0).map(\.name) }
-    var jobs = try await selection.jobsAfterOwnStart(in: client)
+    var jobs = try await selection.jobsAfterOwnStart(in: client, knownNodes: knownNodes)
     // Ended jobs can name a node that was removed since.
     if jobs.isEmpty, let name = nodes.first(where: { allNodes.named($0).isEmpty }) {
       throw SlurmError("Invalid node name \(name)")
@@ -76,12 +77,14 @@ struct SlurmSelection: Sendable {
     return jobs
   }
 
-  private func jobsAfterOwnStart(in client: ClusterClient) async throws -> [SlurmJob] {
+  private func jobsAfterOwnStart(in client: ClusterClient, knownNodes: [Reeve_Api_V1_Node]?) async throws
+    -> [SlurmJob]
+  {
     // A script can ask for its own job before the master has heard of the start.
     let own = try ProcessEnvironment.value(of: "SLURM_JOB_ID").flatMap { Int64($0) }
     let deadline = ContinuousClock.now + Self.startDelayMax
     while true {
-      let jobs = try await currentJobs(in: client)
+      let jobs = try await currentJobs(in: client, knownNodes: knownNodes)
       guard .now < deadline,
         jobs.contains(where: { $0.task.pendingReason == .assigned && !$0.isRange && $0.number == own })
       else { return await addingForecasts(to: jobs, client) }
@@ -105,7 +108,10 @@ struct SlurmSelection: Sendable {
     return jobs
   }
 
-  private func currentJobs(in client: ClusterClient) async throws -> [SlurmJob] {
+  /// `knownNodes` is `nil` if they haven't been fetched.
+  private func currentJobs(in client: ClusterClient, knownNodes: [Reeve_Api_V1_Node]?) async throws
+    -> [SlurmJob]
+  {
     var records = try await client.records(request) { SlurmProgram.notice("warning: \($0)") }
     for (wanted, value) in [(accounts, \Reeve_Api_V1_JobRecord.slurmAccount), (qos, \.slurmQOS)]
     where !wanted.isEmpty {
@@ -114,9 +120,8 @@ struct SlurmSelection: Sendable {
     }
     var jobs = lines(of: records)
     if jobs.contains(where: \.hasOpenPartition) {
-      let partitionsByNode = Dictionary(
-        try await client.nodes().map { ($0.name, $0.attributes["partition"] ?? "") }
-      ) { $1 }
+      let allNodes = if let knownNodes { knownNodes } else { try await client.nodes() }
+      let partitionsByNode = Dictionary(allNodes.map { ($0.name, $0.attributes["partition"] ?? "") }) { $1 }
       for i in jobs.indices where jobs[i].hasOpenPartition {
         if let ofNode = partitionsByNode[jobs[i].nodes[0]] { jobs[i].choosePartition(among: ofNode) }
       }
