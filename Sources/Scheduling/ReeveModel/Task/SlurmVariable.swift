@@ -37,7 +37,7 @@ package enum SlurmVariable: String, Sendable {
   /// The partition of a started job: the first of the comma-separated ones that its node has.
   package static func partition(among requested: String, ofNode available: [String]) -> String {
     let names = [requested].splitAtCommas
-    return names.first(where: available.contains) ?? names[0]
+    return names.first(where: available.contains) ?? names.first ?? requested
   }
 
   /// The beginnings of the variables that Slurm or Reeve sets in jobs and steps.
