@@ -59,17 +59,18 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     reeve("wait", "long")
 
 
-@pytest.mark.parametrize("limit", [["--time=2h"], []])
-def test_explain_names_the_window_of_an_idle_node_if_the_others_are_busy(limit):
+@pytest.mark.parametrize("limit, is_full", [(["--time=2h"], True), ([], True), (["--time=2h"], False)])
+def test_explain_names_a_window_although_nodes_are_busy(limit, is_full):
     with contextlib.closing(Cluster()) as cluster:
         cluster.environment.update(cluster.up(f"--address={free_address()}", "--virtual=2", "--cpus=1", "--run-time=10h"))
-        busy, idle = (node["name"] for node in cluster.json("nodes"))
-        cluster.reeve("submit", "--sandbox", "--id=first", f"--constraint=node={busy}", "--", "true")
-        wait_for("the start", lambda: cluster.json("ps", "first")[0]["phase"] == "running")
+        other, planned = (node["name"] for node in cluster.json("nodes"))
+        for node in [other, planned] if is_full else [other]:
+            job = cluster.reeve("submit", "-q", "--sandbox", f"--constraint=node={node}", "--", "true").strip()
+            wait_for("the start", lambda: cluster.json("ps", job)[0]["phase"] == "running")
         start = datetime.fromtimestamp(time.time() + 3600, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-        cluster.reeve("nodes", "drain", idle, "--at", start, "--for=1h")
-        cluster.reeve("submit", "--sandbox", "--id=second", "--array=1-3", *limit, "--", "true")
-        for task in "second.1", "second.3":
+        cluster.reeve("nodes", "drain", planned, "--at", start, "--for=1h")
+        cluster.reeve("submit", "--sandbox", "--id=late", "--array=1-3", *limit, "--", "true")
+        for task in "late.1", "late.3":
             text = cluster.reeve("explain", task)
-            assert text.count(f'Node "{idle}" has a maintenance window') == 1 and "are busy" not in text, text
+            assert text.count(f'Node "{planned}" has a maintenance window') == 1 and "are busy" not in text, text
             assert [rack["fitsNow"] for rack in cluster.json("explain", task)["racks"]] == [0]

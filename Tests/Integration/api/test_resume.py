@@ -251,7 +251,7 @@ def test_down_names_a_resumed_job_so_that_commands_find_it(naming):
         cluster.environment["REEVE_DATA"] = cluster.directory / "data"
         cluster.up(f"--address={free_address()}")
         first = cluster.try_reeve("submit", "-q", "--wait", *naming, "--", "sh", "-c", "false").stdout.strip()
-        job = cluster.json("submit", "--resume", first, *naming, "--", "sh", "-c", "sleep 600")["id"]
+        job = cluster.reeve("submit", "-q", "--resume", first, *naming, "--", "sh", "-c", "sleep 600").split()[0]
         wait_for("the start", lambda: cluster.json("ps", job)[0]["phase"] == "running")
         number = cluster.json("show", job)["number"]
         assert f"stopping 1 task: {number}/sh\n" in cluster.try_reeve("down", "--stop-tasks").stderr
