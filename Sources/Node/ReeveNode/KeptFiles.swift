@@ -44,7 +44,8 @@ package struct KeptFileListing: Sendable {
     self.archive = archive
     self.store = store
     let isOnThisDisk = sharedCheckpoints.flatMap(SandboxUse.device) == SandboxUse.device(of: directory)
-    self.sharedCheckpoints = isOnThisDisk ? sharedCheckpoints : nil
+    // An operator has chosen this path, so it may be a link. The dot follows it.
+    self.sharedCheckpoints = isOnThisDisk ? sharedCheckpoints.map { "\($0)/." } : nil
   }
 
   /// Lists the files without measuring them. Those that haven't changed after `oldUntil` are old.

@@ -30,7 +30,8 @@ def site():
     site.node.mkdir(parents=True)
     support.output_of("mount", "-t", "tmpfs", "-o", f"size={SIZE}m,nr_inodes=8000,mode=711", "tmpfs", site.node)
     (site.node / "shared").mkdir(0o700)
-    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB", f"--checkpoints={site.node}/shared")
+    (site.node / "link").symlink_to("shared")
+    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB", f"--checkpoints={site.node}/link")
     yield site
     support.output_of("umount", "-l", site.node)
 
