@@ -19,7 +19,9 @@ struct ExtremeValueTests {
       var story = MasterStory()
       story.connect()
       let node = Resources(cpuMillis: 1 << 50, memory: 1 << 50, disk: 1 << 50)
-      _ = story.place("n", rack: "r")
+      let number = story.place("n", rack: "r")
+      // While the node's size is unknown, each request is accepted.
+      story.report { $0.nodes = [NodeStatus(number: number, name: "n", state: .unknown)] }
       for round in 0..<4 {
         let job = values.job("job-\(round)")
         try job.validate()

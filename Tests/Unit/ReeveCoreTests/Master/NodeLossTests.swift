@@ -65,6 +65,7 @@ import Testing
   }
 
   @Test mutating func `a rack expects a new node, so that it reports one that never connects`() {
+    master.connect()
     let node = master.place("new")
     let arrivals = master.commands.flatMap { effect -> [RegisteredNode] in
       if case .order(_, let commands) = effect { commands.arrivals } else { [] }
