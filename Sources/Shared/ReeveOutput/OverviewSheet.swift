@@ -8,7 +8,10 @@ package struct OverviewSheet: Sendable {
 
   package init(_ overview: Reeve_Api_V1_Overview, nodes: [Reeve_Api_V1_Node]) {
     self.overview = overview
-    usages = nodes.filter { $0.state == .up && $0.hasUsage }.map(\.usage)
+    // Each node measures its whole machine, so nodes on one machine count once.
+    var hosts: Set<String> = []
+    let measured = nodes.filter { $0.state == .up && $0.hasUsage }
+    usages = measured.filter { hosts.insert($0.attributes["host"] ?? $0.name).inserted }.map(\.usage)
   }
 
   /// Empty: no node has measured its load.

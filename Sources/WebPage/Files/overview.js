@@ -61,7 +61,9 @@ export default async function show(page) {
   const measure = async () => {
     // Like the reserved amounts, the measured ones cover the nodes that accept tasks.
     const nodes = await page.list('ListNodes', { states: 'up' });
-    usages = nodes.map((node) => node.usage).filter(Boolean);
+    // Each node measures its whole machine, so nodes on one machine count once.
+    const measured = nodes.filter((node) => node.usage);
+    usages = [...new Map(measured.map((node) => [node.attributes?.host ?? node.name, node.usage])).values()];
     if (latest) drawNow(now, latest, rate, usages);
   };
   const largest = async () => {

@@ -5,6 +5,7 @@ import csv
 import json
 import os
 import random
+import re
 import signal
 import urllib.request
 
@@ -202,6 +203,17 @@ def test_a_task_that_waits_for_its_retry_shows_its_failure(api_cluster):
     wait_for("the failure", lambda: api_cluster.json("explain", job)["code"] == "back-off")
     assert "1. failed (exit code 3)" in api_cluster.reeve("show", job)
     api_cluster.reeve("cancel", job)
+
+
+def test_nodes_on_one_machine_count_its_measured_use_once():
+    cluster = Cluster()
+    cluster.export(cluster.up(f"--address={free_address()}", "--nodes=4"))
+    client = Client()
+    wait_for("the measurements", lambda: all("usage" in node for node in client.ListNodes()["nodes"]))
+    machine = max(int(node["usage"]["memory_bytes"]) for node in client.ListNodes()["nodes"])
+    number, unit = re.search(r"in use .* ([\d.]+)([KMG])iB memory", cluster.reeve("top", "--once")).groups()
+    assert float(number) * 1024 ** " KMG".index(unit) < 2 * machine
+    cluster.close()
 
 
 def test_json_has_results_values_and_failures(api_cluster):
