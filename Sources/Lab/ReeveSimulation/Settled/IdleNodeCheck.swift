@@ -103,6 +103,7 @@ struct IdleNodeCheck: Sendable {
       .idleForReservation
     case .limit where cluster.hasLimit, .reserved where cluster.hasLimit, .arrayLimit where task.mayWait:
       .idleForQuota
+    case .limit where cluster.hasRival(underLimitOf: task): .idleForQuota
     case .offered where !cluster.frameworkShapes.isEmpty: .idleForReservation
     case .backOff where task.mayWait && isRecent, .awaitsNode where task.state == .assigned: .idleForDelay
     case .dependency where task.mayWait && task.readsData && cluster.hasOpenProducer(for: task): .idleForDelay
@@ -137,6 +138,15 @@ extension SettledCluster {
     return numbers.contains { number in
       let task = ledger.tasks[number - 1]
       return task.attempt != reader.attempt && !task.state.isTerminal && !task.template.outputs.isEmpty
+    }
+  }
+
+  /// Whether a task of the same limited user waits for other room. It keeps its part of the limit meanwhile.
+  fileprivate func hasRival(underLimitOf task: ReferenceLedger.LedgerTask) -> Bool {
+    guard ledger.users[task.user]?.limits.resources != nil else { return false }
+    return ledger.tasks.contains {
+      $0.user == task.user && $0.state == .queued && !$0.isHeld
+        && ($0.shapeIndex != task.shapeIndex || $0.runsAlone && !task.runsAlone)
     }
   }
 
