@@ -6,7 +6,7 @@ extension MasterCore {
   mutating func noteUrgency(_ entry: JournalEntry) {
     // Most entries don't affect priorities.
     switch entry {
-    case .jobSubmitted, .jobAmended, .calledOff, .prioritySet, .seriesBegan: break
+    case .jobSubmitted, .jobAmended, .calledOff, .prioritySet, .seriesBegan, .retried, .lost, .returned: break
     default: return
     }
     guard cluster.state.policy.looksAtPriorities else { return }
@@ -23,11 +23,24 @@ extension MasterCore {
     case .prioritySet(let runs, _), .seriesBegan(let runs):
       let jobs = cluster.state.jobs.taskIndices(of: runs).map(\.job).filter(cluster.state.hasEdges)
       changedTasks = jobs.isEmpty ? [] : queue.factors.priorities.refresh(Set(jobs), in: cluster.state)
+    case .retried(let ends): changedTasks = passOnPriorities(ofRequeued: ends.map(\.task))
+    case .lost(let attempts, _), .returned(let attempts):
+      changedTasks = passOnPriorities(ofRequeued: attempts.map(\.task))
     default: return
     }
     guard !changedTasks.isEmpty else { return }
     queue.pending += changedTasks
     for run in changedTasks { sendUrgency(of: run) }
+  }
+
+  /// A requeued task is blocked if a dependency has been reopened during its attempt.
+  /// - Returns: Tasks whose priority changed.
+  private mutating func passOnPriorities(ofRequeued tasks: [TaskNumber]) -> [TaskRange] {
+    var jobs: Set<JobNumber> = []
+    for task in tasks where cluster.state.state(of: task) == .blocked {
+      jobs.insert(cluster.state.jobs.job(of: task))
+    }
+    return jobs.isEmpty ? [] : queue.factors.priorities.refresh(jobs, in: cluster.state)
   }
 
   /// Sends the new priority of attempts to their racks, and recalls waiting tasks.
