@@ -6,7 +6,7 @@ import signal
 import time
 
 import pytest
-from support import Cluster, free_address, wait_for
+from support import Cluster, wait_for
 
 pytestmark = pytest.mark.api
 
@@ -243,15 +243,3 @@ def test_an_upload_with_only_the_job_file_stays_the_same(cluster):
     cluster.reeve(*words)
     file.write_text(json.dumps({"id": "alone", "tasks": [*tasks, {"id": "second", "command": "true"}]}))
     assert cluster.json(*words, "--resume", "alone")["reused"] == 1
-
-
-@pytest.mark.parametrize("naming", [[], ["--id", "x" * 50]])
-def test_down_names_a_resumed_job_so_that_commands_find_it(naming):
-    with contextlib.closing(Cluster()) as cluster:
-        cluster.environment["REEVE_DATA"] = cluster.directory / "data"
-        cluster.up(f"--address={free_address()}")
-        first = cluster.try_reeve("submit", "-q", "--wait", *naming, "--", "sh", "-c", "false").stdout.strip()
-        job = cluster.reeve("submit", "-q", "--resume", first, *naming, "--", "sh", "-c", "sleep 600").split()[0]
-        wait_for("the start", lambda: cluster.json("ps", job)[0]["phase"] == "running")
-        number = cluster.json("show", job)["number"]
-        assert f"stopping 1 task: {number}/sh\n" in cluster.try_reeve("down", "--stop-tasks").stderr

@@ -18,18 +18,7 @@ extension JobID {
 
   /// A name for the files of a job with this ID. No user can choose it as an ID.
   package func fileID(serial: UInt64) -> JobID {
-    JobID("\(text.isEmpty ? Self.defaultStem[...] : text.prefix(Self.stemLengthMax))--\(serial)")
-  }
-
-  private static let defaultStem = "job"
-  /// Leaves room for the serial within the length of an ID.
-  private static let stemLengthMax = 40
-
-  /// The job that a file ID belongs to: its ID, or its number if the stem may differ from the ID.
-  package var jobOfFiles: String {
-    let stem = stem
-    guard isFileID, stem == Self.defaultStem || stem.count == Self.stemLengthMax else { return stem }
-    return String(text.dropFirst(stem.count + "--".count))
+    JobID("\(text.isEmpty ? "job" : text.prefix(40))--\(serial)")
   }
 
   /// Whether the text has the form of `fileID(serial:)`.
