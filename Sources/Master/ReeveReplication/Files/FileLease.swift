@@ -44,7 +44,11 @@ package final class FileLease: Lease {
       throw .isShared(directory, on: fileSystem, by: Self.holder(of: directory))
     }
     let former = Self.holder(of: directory)
-    if isReserved(former) { throw Self.lockedError(directory) }
+    if isReserved(former) {
+      // As in `deinit`, closing the file may not release the lock.
+      flock(file.number, LOCK_UN)
+      throw Self.lockedError(directory)
+    }
     hadLeader = former.map { !$0.address.isEmpty } ?? false
     claim = fileSystem.map { MachineClaim(on: $0, timing) }
     try claim?.awaitOthers(in: directory)
