@@ -1,4 +1,4 @@
-"""Compares the matrix of shares with its record in the manual. REEVE_RECORD=1 records it again: read the diff."""
+"""Compares the matrix of shares with its record. REEVE_RECORD=1 records it and its plot again: read the diff."""
 
 import os
 import re
@@ -6,16 +6,17 @@ import re
 import pytest
 
 import support
+from quality import shares_plot
 
 pytestmark = pytest.mark.quality
 
-PAGE = support.REPOSITORY / "Sources/Manual/explanation/quality.md"
+PAGE = support.REPOSITORY / "Tests/Integration/quality/shares.md"
+PLOT = support.REPOSITORY / "Sources/Manual/images/shares.svg"
 
 
 def misses(table):
     """Returns the missed targets by cell."""
-    header, *rows = (re.split(" {2,}", line) for line in table.splitlines())
-    return {row[0]: row[header.index("MISSES")] for row in rows}
+    return {cell["CELL"]: cell["MISSES"] for cell in shares_plot.cells(table)}
 
 
 def test_each_cell_misses_exactly_its_recorded_targets():
@@ -24,5 +25,6 @@ def test_each_cell_misses_exactly_its_recorded_targets():
     before, recorded, after = re.split(r"(?m)^(CELL  [^`]*)", PAGE.read_text())
     if os.environ.get("REEVE_RECORD") == "1":
         PAGE.write_text(before + table + after)
+        PLOT.write_text(shares_plot.draw(table))
     else:
         assert misses(table) == misses(recorded), "REEVE_RECORD=1 records the matrix again"
