@@ -16,11 +16,12 @@ package enum LocalTerminal {
   private static let state = Mutex(State())
 
   package static func require() throws(UsageError) {
-    guard isatty(STDIN_FILENO) == 0 else { return }
-    throw UsageError(
-      "--pty needs a terminal on standard input",
-      hint: "leave it out, or connect with `ssh -t`"
-    )
+    if isatty(STDIN_FILENO) == 0 {
+      throw UsageError(
+        "--pty needs a terminal on standard input",
+        hint: "leave it out, or connect with `ssh -t`"
+      )
+    }
   }
 
   static var size: Reeve_Api_V1_TerminalSize {

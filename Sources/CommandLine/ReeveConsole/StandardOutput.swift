@@ -69,8 +69,9 @@ package struct OutputError: Error, CustomStringConvertible {
 /// Output of a task that is passed on at once.
 package enum TaskOutput {
   package static func write(_ bytes: [UInt8], isStderr: Bool) throws(OutputError) {
-    guard !writeAll(bytes, to: isStderr ? STDERR_FILENO : STDOUT_FILENO) else { return }
-    throw OutputError(stream: isStderr ? "standard error" : "standard output", reason: errno)
+    guard writeAll(bytes, to: isStderr ? STDERR_FILENO : STDOUT_FILENO) else {
+      throw OutputError(stream: isStderr ? "standard error" : "standard output", reason: errno)
+    }
   }
 }
 

@@ -29,11 +29,11 @@ final class SlurmCluster: Sendable {
 
   /// Rejects a filter for other clusters. Otherwise it would select the jobs of this one.
   static func check(names: [String]) throws(SlurmError) {
-    guard let first = names.first, Set(names).isDisjoint(with: [SlurmVariable.clusterName, "all", "-1"])
-    else { return }
-    throw SlurmError(
-      "No cluster '\(first)' known by database. This one is called \(SlurmVariable.clusterName)"
-    )
+    if let first = names.first, Set(names).isDisjoint(with: [SlurmVariable.clusterName, "all", "-1"]) {
+      throw SlurmError(
+        "No cluster '\(first)' known by database. This one is called \(SlurmVariable.clusterName)"
+      )
+    }
   }
 
   private static func timeout() throws(Refusal) -> Duration {

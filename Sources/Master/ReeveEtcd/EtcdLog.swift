@@ -240,14 +240,15 @@ package final class EtcdLog: Sendable {
   }
 
   private func check(_ head: UInt64, isNotBefore position: UInt64) throws {
-    guard head < position else { return }
-    throw JournalError(
-      .otherCluster,
-      "the journal in etcd ends at position \(head), but this master has position \(position): etcd "
-        + "was restored to an earlier state",
-      hint: "restore the latest state of etcd; without it, run `reeve store reset --keep` with the same "
-        + "--store and --data"
-    )
+    if head < position {
+      throw JournalError(
+        .otherCluster,
+        "the journal in etcd ends at position \(head), but this master has position \(position): etcd "
+          + "was restored to an earlier state",
+        hint: "restore the latest state of etcd; without it, run `reeve store reset --keep` with the same "
+          + "--store and --data"
+      )
+    }
   }
 
   /// Describes the newest snapshot. `nil`: there is none.

@@ -97,13 +97,14 @@ package struct MasterOptions: Sendable {
 extension WebSettings {
   /// Rejects an address at which tokens would cross the network unencrypted.
   package func check(_ http: Address?) throws(Refusal) {
-    guard let http, !http.isLoopback, !usesHTTPS else { return }
-    throw Refusal(
-      .invalid,
-      field: "--http",
-      "\(http) isn't a loopback address, and the web page has no certificate",
-      hint: "add --http-cert and --http-key, or use --http 127.0.0.1:\(http.port) and a tunnel: ssh -L "
-        + "\(http.port):127.0.0.1:\(http.port) HOST"
-    )
+    if let http, !http.isLoopback, !usesHTTPS {
+      throw Refusal(
+        .invalid,
+        field: "--http",
+        "\(http) isn't a loopback address, and the web page has no certificate",
+        hint: "add --http-cert and --http-key, or use --http 127.0.0.1:\(http.port) and a tunnel: ssh -L "
+          + "\(http.port):127.0.0.1:\(http.port) HOST"
+      )
+    }
   }
 }

@@ -21,15 +21,16 @@ extension MasterRuntime {
     let missing = jobs.first {
       $0.reusers.isEmpty && $0.spec.files.keptIDs.isEmpty && !found.contains($0.spec.fileID)
     }
-    guard let missingJob = missing?.spec.id, case .nodes(let allNodes) = await answer(.nodes),
+    if let missingJob = missing?.spec.id, case .nodes(let allNodes) = await answer(.nodes),
       allNodes.contains(where: { $0.status.state == .lost })
-    else { return }
-    let searchedText = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
-    throw Refusal(
-      .notFound,
-      "no files of job \"\(missingJob)\" found \(searchedText)",
-      hint: "a lost node may have some; run the command again when it is back"
-    )
+    {
+      let searchedText = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
+      throw Refusal(
+        .notFound,
+        "no files of job \"\(missingJob)\" found \(searchedText)",
+        hint: "a lost node may have some; run the command again when it is back"
+      )
+    }
   }
 
   /// - Returns: Those file IDs that had files.

@@ -35,8 +35,9 @@ extension NodeFilesService {
   }
 
   private func checkNotRemoved(_ source: AttemptStream) throws(DataError) {
-    guard let reason = sandboxes.absence(of: source) else { return }
-    throw DataError(.missing, "the sandbox no longer exists: \(reason)")
+    if let reason = sandboxes.absence(of: source) {
+      throw DataError(.missing, "the sandbox no longer exists: \(reason)")
+    }
   }
 
   private func answer(

@@ -111,8 +111,9 @@ package final class InputDirectory: Sendable {
 
   /// Lets programs open `/dev/stdin`.
   private func changeOwner(_ path: String, to owner: Account?) throws(FileError) {
-    guard let owner, lchown(path, owner.user, gid_t.max) != 0 else { return }
-    throw FileError(action: "change the owner of \(path) to \(owner.name)", errno: errno)
+    if let owner, lchown(path, owner.user, gid_t.max) != 0 {
+      throw FileError(action: "change the owner of \(path) to \(owner.name)", errno: errno)
+    }
   }
 
   /// Opens the pipe of an attempt that has started, if it has one.

@@ -39,8 +39,9 @@ package struct NodeDirectory: Sendable {
     guard stat(directory, &fileStatus) == 0, fileStatus.st_mode & 0o011 != 0o011 else { return }
     for name in names {
       let inner = "\(directory)/\(name)"
-      guard Files.isUsableDirectory(inner), chmod(inner, 0o700) != 0 else { continue }
-      throw FileError(action: "change the mode of \(inner)", errno: errno)
+      if Files.isUsableDirectory(inner), chmod(inner, 0o700) != 0 {
+        throw FileError(action: "change the mode of \(inner)", errno: errno)
+      }
     }
     guard chmod(directory, fileStatus.st_mode & 0o7777 | 0o011) == 0 else {
       throw FileError(action: "change the mode of \(directory)", errno: errno)

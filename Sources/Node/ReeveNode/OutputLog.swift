@@ -171,8 +171,9 @@ package struct OutputLog: Sendable {
   /// - Throws: if the task's user can't write the file, or doesn't own it.
   package static func append(_ bytes: [UInt8], to chosenFile: ChosenFile) throws(FileError) {
     try chosenFile.with(mode: O_WRONLY | O_APPEND) { (file, fileStatus) throws(FileError) in
-      guard fileStatus.st_mode & S_IFMT == S_IFREG, !Files.write(bytes[...], to: file) else { return }
-      throw FileError(action: "write to \(chosenFile.path)", errno: errno)
+      if fileStatus.st_mode & S_IFMT == S_IFREG, !Files.write(bytes[...], to: file) {
+        throw FileError(action: "write to \(chosenFile.path)", errno: errno)
+      }
     }
   }
 

@@ -108,10 +108,11 @@ extension SpawnRequest {
       )
     }
     for file in [outputFiles.stdout, outputFiles.stderr] {
-      guard let bytes = file?.utf8.count, bytes > Self.pathBytesMax else { continue }
-      throw SpawnLimit(
-        "the path of the task's output file has \(bytes) bytes, but the limit is \(Self.pathBytesMax)"
-      )
+      if let bytes = file?.utf8.count, bytes > Self.pathBytesMax {
+        throw SpawnLimit(
+          "the path of the task's output file has \(bytes) bytes, but the limit is \(Self.pathBytesMax)"
+        )
+      }
     }
     for (strings, noun) in [(arguments, "arguments"), (environment, "environment variables")] {
       guard strings.count <= Self.stringsMax else {

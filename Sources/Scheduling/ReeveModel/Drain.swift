@@ -63,9 +63,10 @@ package enum WindowChange: Hashable, Sendable {
   func validate() throws(Refusal) {
     guard case .plan(_, let duration, let reason) = self else { return }
     try DrainRecord.validate(reason: reason)
-    guard duration < .seconds(1) || duration > Limits.timeLimit else { return }
-    let message = "a window of \(Quantity.text(duration)) is out of range"
-    throw Refusal(.invalid, field: "duration", message, hint: "use 1s to 3650d")
+    if duration < .seconds(1) || duration > Limits.timeLimit {
+      let message = "a window of \(Quantity.text(duration)) is out of range"
+      throw Refusal(.invalid, field: "duration", message, hint: "use 1s to 3650d")
+    }
   }
 }
 

@@ -52,8 +52,9 @@ package enum Quantity {
     _ field: String,
     _ examples: String
   ) throws(Refusal) {
-    guard amount.isNegative, !amount.isZero else { return }
-    throw Refusal(.invalid, field: field, "\(valueText()) is negative", hint: examples)
+    if amount.isNegative, !amount.isZero {
+      throw Refusal(.invalid, field: field, "\(valueText()) is negative", hint: examples)
+    }
   }
 
   /// Splits a text into a number and its unit. Spaces between them are dropped.

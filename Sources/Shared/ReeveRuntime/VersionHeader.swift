@@ -46,26 +46,28 @@ extension ReleaseVersion {
   /// Throws unless a client of this version works with this process. `nil`: the client is a command.
   func checkDistance(of process: ProcessName?) throws(Refusal) {
     let server = Self.current
-    guard series > server.next || server.series > next else { return }
-    let client = process.map { $0.kind == .node ? "node \($0.name)" : $0.kind.noun } ?? "`reeve`"
-    throw Refusal(
-      .conflict,
-      field: VersionHeader.key,
-      "\(client) has version \(self), which is too \(self < server ? "old" : "new") for version \(server)",
-      hint: self < server
-        ? "upgrade it to \(server)" : "upgrade the older process first, one minor version at a time"
-    )
+    if series > server.next || server.series > next {
+      let client = process.map { $0.kind == .node ? "node \($0.name)" : $0.kind.noun } ?? "`reeve`"
+      throw Refusal(
+        .conflict,
+        field: VersionHeader.key,
+        "\(client) has version \(self), which is too \(self < server ? "old" : "new") for version \(server)",
+        hint: self < server
+          ? "upgrade it to \(server)" : "upgrade the older process first, one minor version at a time"
+      )
+    }
   }
 
   /// Throws if a peer of this version asks for something that this process would ignore.
   package func checkFields(of message: some Message) throws(Refusal) {
-    guard self > .current, message.hasUnknownFields else { return }
-    throw Refusal(
-      .unknownKey,
-      field: VersionHeader.key,
-      "a request of version \(self) uses a feature that version \(Self.current) doesn't have",
-      hint: "finish the upgrade of the cluster, or don't use the new feature yet"
-    )
+    if self > .current, message.hasUnknownFields {
+      throw Refusal(
+        .unknownKey,
+        field: VersionHeader.key,
+        "a request of version \(self) uses a feature that version \(Self.current) doesn't have",
+        hint: "finish the upgrade of the cluster, or don't use the new feature yet"
+      )
+    }
   }
 
   /// Applies `checkFields` to a client's requests. Sessions are exempt, because their clients only report.

@@ -135,11 +135,12 @@ package final class TargetDirectory: Sendable {
     var fileSystemStatus = statvfs()
     guard statvfs(path, &fileSystemStatus) == 0 else { return }
     let free = Int64(clamping: UInt64(fileSystemStatus.f_bavail) * UInt64(fileSystemStatus.f_frsize))
-    guard bytes > free else { return }
-    throw UnwritableFile(
-      path: path,
-      reason: "the files have \(Amounts.size(bytes)), and only \(Amounts.size(free)) are free"
-    )
+    if bytes > free {
+      throw UnwritableFile(
+        path: path,
+        reason: "the files have \(Amounts.size(bytes)), and only \(Amounts.size(free)) are free"
+      )
+    }
   }
 
   // MARK: Writing
@@ -172,8 +173,9 @@ package final class TargetDirectory: Sendable {
     var above = link.path
     for step in link.target.rawPathParts where step == ".." {
       above = Self.parent(of: above)
-      guard Self.find(TaskFile(path: above, kind: .link), in: path)?.kind == .link else { continue }
-      throw UnwritableFile(path: name, reason: "its target leads out of the link \(path(of: above).quoted)")
+      if Self.find(TaskFile(path: above, kind: .link), in: path)?.kind == .link {
+        throw UnwritableFile(path: name, reason: "its target leads out of the link \(path(of: above).quoted)")
+      }
     }
     unlink(name)
     guard symlink(link.target, name) == 0 else { throw UnwritableFile(path: name, errno: errno) }

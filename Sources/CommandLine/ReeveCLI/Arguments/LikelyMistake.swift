@@ -37,8 +37,12 @@ struct LikelyMistake {
 
   /// Rejects a value of `--output` that is meant for the option of `sbatch`.
   static func rejectLogPattern(in outputs: [String]) throws(UsageError) {
-    guard let name = outputs.first(where: { $0.contains(/%\d?[AajJxuN](?![0-9A-F])/) }) else { return }
-    throw UsageError("--output \(name.quoted) declares a result file, not a log as in sbatch", hint: logHint)
+    if let name = outputs.first(where: { $0.contains(/%\d?[AajJxuN](?![0-9A-F])/) }) {
+      throw UsageError(
+        "--output \(name.quoted) declares a result file, not a log as in sbatch",
+        hint: logHint
+      )
+    }
   }
 
   /// Finds the parts of a command or script that would work differently under `sbatch`.

@@ -33,11 +33,12 @@ struct InstallLogin: Command {
   private static let bytesMax = 64 << 10
 
   func validate() throws {
-    guard let name, !ClusterAddress.isClusterName(name) else { return }
-    throw UsageError(
-      "invalid cluster name \(name.quoted)",
-      hint: "use letters, digits and ._-, such as prod; the name \(ClusterAddress.localName) is reserved"
-    )
+    if let name, !ClusterAddress.isClusterName(name) {
+      throw UsageError(
+        "invalid cluster name \(name.quoted)",
+        hint: "use letters, digits and ._-, such as prod; the name \(ClusterAddress.localName) is reserved"
+      )
+    }
   }
 
   @concurrent func perform() async throws -> Int32 {

@@ -29,11 +29,12 @@ struct Resize: Command {
 
   func validate() throws {
     try selector.check()
-    guard request.change.isEmpty else { return }
-    throw UsageError(
-      "missing new resources",
-      hint: "give --memory, --cpus, --disk or --time, such as --memory +2GiB"
-    )
+    if request.change.isEmpty {
+      throw UsageError(
+        "missing new resources",
+        hint: "give --memory, --cpus, --disk or --time, such as --memory +2GiB"
+      )
+    }
   }
 
   @concurrent func perform() async throws -> Int32 {

@@ -99,12 +99,13 @@ package struct Simulate: ParsableCommand, Sendable {
           hint: "add that, or leave out the option"
         )
       }
-      guard let other = workloads.chosen.first(where: { !kinds.contains($0.kind) }) else { continue }
-      let file = workloads.files.contains(other.name) ? " (\(other.name.quoted))" : ""
-      throw UsageError(
-        "\(name) can't be used with \(other.kind.rawValue)\(file)",
-        hint: "leave out one of them"
-      )
+      if let other = workloads.chosen.first(where: { !kinds.contains($0.kind) }) {
+        let file = workloads.files.contains(other.name) ? " (\(other.name.quoted))" : ""
+        throw UsageError(
+          "\(name) can't be used with \(other.kind.rawValue)\(file)",
+          hint: "leave out one of them"
+        )
+      }
     }
   }
 

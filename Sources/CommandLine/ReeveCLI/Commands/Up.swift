@@ -143,10 +143,11 @@ struct Up: Command {
       ("--racks", racks > 1), ("--cpus", cpus != nil), ("--memory", memory != nil),
       ("--attribute", !attributes.texts.isEmpty), ("--resource", !units.texts.isEmpty),
     ]
-    guard let name = (givenOptions.filter(\.1).map(\.0) + otherOptions).first else { return }
-    let forPools = otherOptions.contains(name) && name != "--stop-tasks"
-    let step = forPools ? "put \(name) into the agentArguments of your pools" : "leave out \(name)"
-    throw UsageError.conflict(name, "--nodes 0", hint: "\(step): it only applies to local nodes")
+    if let name = (givenOptions.filter(\.1).map(\.0) + otherOptions).first {
+      let forPools = otherOptions.contains(name) && name != "--stop-tasks"
+      let step = forPools ? "put \(name) into the agentArguments of your pools" : "leave out \(name)"
+      throw UsageError.conflict(name, "--nodes 0", hint: "\(step): it only applies to local nodes")
+    }
   }
 
   private var nodeCount: Int { virtual.count ?? nodes ?? 1 }

@@ -21,8 +21,9 @@ final class DriverProcess {
     /// - Throws: `BrokenRule` if the call has failed, or has printed another text.
     func expect(output expected: String) throws(BrokenRule) {
       try expect(status: 0)
-      guard output != expected else { return }
-      throw BrokenRule("expected the output \(expected.debugDescription), got \(output.debugDescription)")
+      guard output == expected else {
+        throw BrokenRule("expected the output \(expected.debugDescription), got \(output.debugDescription)")
+      }
     }
 
     private static func describe(_ status: Int32) -> String {

@@ -68,8 +68,9 @@ struct LoginStore {
 
   private static func checkNotConfigured(_ name: String, hint: String) throws {
     let configuration = try ClusterConfiguration()
-    guard configuration[name] != nil else { return }
-    throw UsageError("cluster \(name.quoted) is defined in \(configuration.path)", hint: hint)
+    if configuration[name] != nil {
+      throw UsageError("cluster \(name.quoted) is defined in \(configuration.path)", hint: hint)
+    }
   }
 
   private static func read(_ path: String) throws -> ClusterLogin {

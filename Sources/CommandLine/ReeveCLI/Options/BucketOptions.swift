@@ -29,8 +29,9 @@ struct BucketOptions: ParsableArguments {
   }
 
   static func check(_ url: String, as option: String) throws {
-    guard (try? S3Location(url)) == nil else { return }
-    throw UsageError("invalid value \(url.quoted) for \(option)", hint: "write it as s3://BUCKET/PREFIX")
+    if (try? S3Location(url)) == nil {
+      throw UsageError("invalid value \(url.quoted) for \(option)", hint: "write it as s3://BUCKET/PREFIX")
+    }
   }
 
   /// The names of the given options.

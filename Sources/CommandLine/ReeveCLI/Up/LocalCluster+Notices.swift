@@ -44,9 +44,10 @@ extension LocalCluster {
   /// Ends the start if the first agent is rejected again and again. The others have the same options.
   private func checkFirstAgent(_ roles: RoleSupervisor) throws(Refusal) {
     let name = virtual == nil ? "node-0" : "nodes"
-    guard roles.refusals(of: name) >= Self.startsMax else { return }
-    let line = directory.tail(ofLog: name).split(separator: "\n").last ?? ""
-    throw Refusal(.conflict, "the agent doesn't start; its log ends with:\n\(line)")
+    if roles.refusals(of: name) >= Self.startsMax {
+      let line = directory.tail(ofLog: name).split(separator: "\n").last ?? ""
+      throw Refusal(.conflict, "the agent doesn't start; its log ends with:\n\(line)")
+    }
   }
 
   /// The last line in the log of the first missing node.

@@ -71,8 +71,12 @@ struct SiteRecord: Sendable {
   /// Checks that all `tasks` have completed. `nil`: tasks may also be cancelled.
   func checkResults(tasks: Int?) throws(Refusal) {
     let hasFailures = results.keys.contains { $0 != .none && $0 != .cancelled }
-    guard hasFailures || completed != tasks ?? completed else { return }
-    throw Refusal(.conflict, "only \(completed) tasks completed, and the reasons of all ends are \(results)")
+    if hasFailures || completed != tasks ?? completed {
+      throw Refusal(
+        .conflict,
+        "only \(completed) tasks completed, and the reasons of all ends are \(results)"
+      )
+    }
   }
 
   /// The figures of the run. Use and delays are those of a `period` after the first submission.

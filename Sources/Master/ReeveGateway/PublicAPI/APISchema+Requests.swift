@@ -30,12 +30,13 @@ extension APISchema {
   static let nestedMax = 500_000
 
   static func checkNested(_ count: Int) throws(Refusal) {
-    guard count > nestedMax else { return }
-    throw Refusal(
-      .tooLarge,
-      "the request contains \(count) nested messages, and the limit is \(nestedMax)",
-      hint: "use an array, a job file or CreateJobFromStream, or split the request"
-    )
+    if count > nestedMax {
+      throw Refusal(
+        .tooLarge,
+        "the request contains \(count) nested messages, and the limit is \(nestedMax)",
+        hint: "use an array, a job file or CreateJobFromStream, or split the request"
+      )
+    }
   }
 
   /// The levels of nested messages. A batch can contain itself, so a request could otherwise exhaust the stack.
@@ -117,12 +118,13 @@ extension APISchema {
     let seconds: ClosedRange<Int64> =
       isTime ? -62_135_596_800...253_402_300_799 : -315_576_000_000...315_576_000_000
     let nanos: ClosedRange<Int32> = (isTime ? 0 : -999_999_999)...999_999_999
-    guard !seconds.contains(value.seconds) || !nanos.contains(value.nanos) else { return }
-    throw Refusal(
-      .invalid,
-      "\(value.seconds) seconds and \(value.nanos) nanoseconds are out of range",
-      hint: isTime ? "use a time from the year 1 to 9999" : "use a duration below 10,000 years"
-    )
+    guard seconds.contains(value.seconds), nanos.contains(value.nanos) else {
+      throw Refusal(
+        .invalid,
+        "\(value.seconds) seconds and \(value.nanos) nanoseconds are out of range",
+        hint: isTime ? "use a time from the year 1 to 9999" : "use a duration below 10,000 years"
+      )
+    }
   }
 
   /// Names a field in a path, with the index of a repeated message or the key of a map's entry.

@@ -161,13 +161,14 @@ struct PublicRoutes: RouterMiddleware {
   private static func checkType(of request: Request, hint: String) throws(APIFailure) {
     let type = request.headers[.contentType] ?? ""
     let isCompressed = (request.headers[.contentEncoding] ?? "identity") != "identity"
-    guard isCompressed || BodyFormat(of: request) == nil else { return }
-    let refusal = Refusal(
-      .invalid,
-      field: isCompressed ? "Content-Encoding" : "Content-Type",
-      isCompressed ? "the body is compressed" : "unsupported type \(type.quoted)",
-      hint: isCompressed ? "send it without compression" : hint
-    )
-    throw APIFailure(refusal, status: .unsupportedMediaType)
+    if isCompressed || BodyFormat(of: request) == nil {
+      let refusal = Refusal(
+        .invalid,
+        field: isCompressed ? "Content-Encoding" : "Content-Type",
+        isCompressed ? "the body is compressed" : "unsupported type \(type.quoted)",
+        hint: isCompressed ? "send it without compression" : hint
+      )
+      throw APIFailure(refusal, status: .unsupportedMediaType)
+    }
   }
 }

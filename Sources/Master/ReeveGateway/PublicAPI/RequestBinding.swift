@@ -162,13 +162,14 @@ struct RequestBinding: Sendable {
       WireFields(unread: message).reduce([]) { $1.number == field.number ? $1.payload : $0 }
     }
     let inBody = String(decoding: bytes, as: UTF8.self)
-    guard !["", value].contains(inBody) else { return }
-    throw Refusal(
-      .invalid,
-      field: name,
-      "\(name) is \(value.quoted) in the path, but \(inBody.quoted) in the body",
-      hint: "leave it out of the body"
-    )
+    guard ["", value].contains(inBody) else {
+      throw Refusal(
+        .invalid,
+        field: name,
+        "\(name) is \(value.quoted) in the path, but \(inBody.quoted) in the body",
+        hint: "leave it out of the body"
+      )
+    }
   }
 }
 

@@ -94,16 +94,17 @@ final class ClusterUpgrade: Sendable {
     for node in nodes where node.status.state != .lost {
       check("node \(node.status.name)", runs: node.status.version)
     }
-    guard !behind.isEmpty else { return }
-    throw Refusal(
-      .conflict,
-      field: "version",
-      "can't confirm version \(target.seriesName), because some processes are behind: "
-        + behind.prefix(Self.namesMax).joined(separator: ", ")
-        + (behind.count > Self.namesMax ? " and \(behind.count - Self.namesMax) more" : ""),
-      hint: "if they have just restarted, try again in a few seconds; otherwise upgrade or stop them "
-        + "(a stopped agent counts until its node is lost)"
-    )
+    guard behind.isEmpty else {
+      throw Refusal(
+        .conflict,
+        field: "version",
+        "can't confirm version \(target.seriesName), because some processes are behind: "
+          + behind.prefix(Self.namesMax).joined(separator: ", ")
+          + (behind.count > Self.namesMax ? " and \(behind.count - Self.namesMax) more" : ""),
+        hint: "if they have just restarted, try again in a few seconds; otherwise upgrade or stop them "
+          + "(a stopped agent counts until its node is lost)"
+      )
+    }
   }
 
   private func saveBackup(to path: String, _ store: EtcdStore?, _ log: Logger) async throws {

@@ -85,13 +85,14 @@ package struct StoreLayout: Sendable {
 
   /// Rejects a directory with an unfinished replacement of the token.
   package func checkToken() throws(Refusal) {
-    guard FileManager.default.fileExists(atPath: nextToken) else { return }
-    throw Refusal(
-      .conflict,
-      field: "token",
-      "the token in \(data.quoted) must be replaced before the cluster can continue",
-      hint: "run `reeve token replace` with the same --data and --store"
-    )
+    if FileManager.default.fileExists(atPath: nextToken) {
+      throw Refusal(
+        .conflict,
+        field: "token",
+        "the token in \(data.quoted) must be replaced before the cluster can continue",
+        hint: "run `reeve token replace` with the same --data and --store"
+      )
+    }
   }
 
   /// Declares the incomplete archives of this directory complete, and gives up damaged results. Their masters may
@@ -121,17 +122,18 @@ package struct StoreLayout: Sendable {
   /// It also rejects a cluster whose version this program can't continue.
   package func check(usesEtcd: Bool) throws(Refusal) {
     try checkMarks()
-    guard usesEtcd ? cluster(usesEtcd: false) != nil : hasOnlyCopies else { return }
-    let save = "reeve store save FILE --data \(data)"
-    let restore = "reeve store restore FILE --data \(data)"
-    throw Refusal(
-      .conflict,
-      field: "store",
-      "the cluster in \(data.quoted) keeps its journal in "
-        + (usesEtcd ? "files, but --store or REEVE_STORE is set" : "etcd, but --store is missing"),
-      hint: usesEtcd
-        ? "leave it out, or move the cluster to etcd with `REEVE_STORE= \(save)` and `\(restore) --store URL`"
-        : "add --store, or move the cluster to files with `\(save) --store URL` and `\(restore)`"
-    )
+    if usesEtcd ? cluster(usesEtcd: false) != nil : hasOnlyCopies {
+      let save = "reeve store save FILE --data \(data)"
+      let restore = "reeve store restore FILE --data \(data)"
+      throw Refusal(
+        .conflict,
+        field: "store",
+        "the cluster in \(data.quoted) keeps its journal in "
+          + (usesEtcd ? "files, but --store or REEVE_STORE is set" : "etcd, but --store is missing"),
+        hint: usesEtcd
+          ? "leave it out, or move the cluster to etcd with `REEVE_STORE= \(save)` and `\(restore) --store URL`"
+          : "add --store, or move the cluster to files with `\(save) --store URL` and `\(restore)`"
+      )
+    }
   }
 }

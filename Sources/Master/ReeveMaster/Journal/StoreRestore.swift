@@ -75,12 +75,13 @@ package struct StoreRestore: Sendable {
   }
 
   private func checkCluster(_ cluster: ClusterID?, in place: String) throws(Refusal) {
-    guard let cluster, cluster != backup.cluster else { return }
-    throw Refusal(
-      .conflict,
-      "\(place) has cluster \(cluster), but the backup is from cluster \(backup.cluster)",
-      hint: "correct --data and --store, or remove that cluster with `reeve store reset`"
-    )
+    if let cluster, cluster != backup.cluster {
+      throw Refusal(
+        .conflict,
+        "\(place) has cluster \(cluster), but the backup is from cluster \(backup.cluster)",
+        hint: "correct --data and --store, or remove that cluster with `reeve store reset`"
+      )
+    }
   }
 
   /// A copy of the journal in etcd may lack the latest entries.

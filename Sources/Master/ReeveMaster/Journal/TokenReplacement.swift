@@ -119,12 +119,13 @@ extension Token {
   func isRetired(in state: ClusterState) -> Bool { state.credentials.tokenHistory.retired.contains(digest) }
 
   func checkIsNotRetired(in state: ClusterState) throws(Refusal) {
-    guard isRetired(in: state) else { return }
-    throw Refusal(
-      .denied,
-      field: "token",
-      "the token in the data directory was replaced by a newer one",
-      hint: "copy the new file `token` there, or repeat `reeve token replace` if it was interrupted"
-    )
+    if isRetired(in: state) {
+      throw Refusal(
+        .denied,
+        field: "token",
+        "the token in the data directory was replaced by a newer one",
+        hint: "copy the new file `token` there, or repeat `reeve token replace` if it was interrupted"
+      )
+    }
   }
 }

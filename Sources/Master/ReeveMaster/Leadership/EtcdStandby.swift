@@ -158,13 +158,14 @@ final class EtcdStandby: Sendable {
   }
 
   private func checkAddress() throws(Refusal) {
-    guard options.address.isAnywhere else { return }
-    throw Refusal(
-      .invalid,
-      field: "address",
-      "masters on other machines can't connect to the wildcard address \(options.address)",
-      hint: "use an address of this machine that they can reach, such as 10.0.0.5:7070"
-    )
+    if options.address.isAnywhere {
+      throw Refusal(
+        .invalid,
+        field: "address",
+        "masters on other machines can't connect to the wildcard address \(options.address)",
+        hint: "use an address of this machine that they can reach, such as 10.0.0.5:7070"
+      )
+    }
   }
 
   private func registerStandby(_ proxies: LeaderProxies, _ files: FileLease) async throws -> EtcdLease {

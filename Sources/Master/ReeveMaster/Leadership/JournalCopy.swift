@@ -137,13 +137,14 @@ struct JournalCopy {
     }
     guard let ownPayload, try await journal.firstPosition() <= last else { return }
     _ = try await journal.read(after: last - 1) { position, payload in
-      guard position == last, payload != ownPayload else { return }
-      throw JournalError(
-        .otherCluster,
-        "position \(last) of the journal differs between etcd and this master: etcd was restored to "
-          + "an earlier state and has continued from there",
-        hint: "to use etcd's state, run `reeve store reset --keep` with the same --store and --data"
-      )
+      if position == last, payload != ownPayload {
+        throw JournalError(
+          .otherCluster,
+          "position \(last) of the journal differs between etcd and this master: etcd was restored to "
+            + "an earlier state and has continued from there",
+          hint: "to use etcd's state, run `reeve store reset --keep` with the same --store and --data"
+        )
+      }
     }
   }
 

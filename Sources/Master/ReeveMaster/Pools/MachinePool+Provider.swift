@@ -33,12 +33,13 @@ extension MachinePool {
   private func checkPackageScheme(at path: String) throws(Refusal) {
     guard let end = packageURL.firstRange(of: "://")?.lowerBound else { return }
     let scheme = packageURL[..<end].lowercased()
-    guard !["http", "https", "ftp", "file"].contains(scheme) else { return }
-    throw Refusal(
-      .invalid,
-      field: path + "package",
-      "machines can't download a package with the scheme \(scheme.quoted)",
-      hint: "use an http or https URL that needs no login"
-    )
+    guard ["http", "https", "ftp", "file"].contains(scheme) else {
+      throw Refusal(
+        .invalid,
+        field: path + "package",
+        "machines can't download a package with the scheme \(scheme.quoted)",
+        hint: "use an http or https URL that needs no login"
+      )
+    }
   }
 }

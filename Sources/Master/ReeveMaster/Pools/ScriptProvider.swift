@@ -39,15 +39,14 @@ package struct ScriptProvider: MachineProvider {
     if let (problem, hint) = problem(ofScript: pool.provider) {
       throw Refusal(.invalid, field: path + "provider", problem, hint: hint)
     }
-    guard !pool.options.isEmpty, (try? JSONParser.parse(Array(pool.options.utf8)))?.kind(0) != .object else {
-      return
+    if !pool.options.isEmpty, (try? JSONParser.parse(Array(pool.options.utf8)))?.kind(0) != .object {
+      throw Refusal(
+        .invalid,
+        field: path + "options",
+        "invalid options \(pool.options.quoted)",
+        hint: #"use a JSON object, such as {"zone": "a"}"#
+      )
     }
-    throw Refusal(
-      .invalid,
-      field: path + "options",
-      "invalid options \(pool.options.quoted)",
-      hint: #"use a JSON object, such as {"zone": "a"}"#
-    )
   }
 
   private static func problem(ofScript path: String) -> (String, hint: String)? {

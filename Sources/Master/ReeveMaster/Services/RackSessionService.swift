@@ -185,13 +185,14 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
 
   private func check(_ bytes: Data, of node: String) throws {
     let cluster = ClusterID(bytes: bytes)
-    guard cluster != runtime.cluster else { return }
-    throw RPCError(
-      code: .failedPrecondition,
-      message:
-        "the data of node \"\(node)\" belongs to cluster \(cluster?.description ?? "?"), but this "
-        + "master belongs to cluster \(runtime.cluster); start the agent with another --data "
-        + "directory, or with its own master"
-    )
+    guard cluster == runtime.cluster else {
+      throw RPCError(
+        code: .failedPrecondition,
+        message:
+          "the data of node \"\(node)\" belongs to cluster \(cluster?.description ?? "?"), but this "
+          + "master belongs to cluster \(runtime.cluster); start the agent with another --data "
+          + "directory, or with its own master"
+      )
+    }
   }
 }

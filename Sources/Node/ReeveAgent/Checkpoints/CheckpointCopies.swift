@@ -279,8 +279,9 @@ final class CheckpointCopies: Sendable {
     try await receive(Reeve_V1_Checkpoint(checkpoint, of: task), from: address, into: part)
     try CheckpointArchive.check(part)
     try store.keep(checkpoint, of: "\(task)") { path throws(DataError) in
-      guard rename(part, path) != 0 else { return }
-      throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
+      guard rename(part, path) == 0 else {
+        throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
+      }
     }
   }
 

@@ -74,8 +74,9 @@ package struct CheckpointArchive: Sendable {
       extraVariables: variables.merging(["ARCHIVE": archive]) { $1 }
     )
     // Exit code 1: files have changed meanwhile.
-    guard status.code > 1 else { return }
-    throw DataError(.system, status.message)
+    if status.code > 1 {
+      throw DataError(.system, status.message)
+    }
   }
 
   /// Unpacks into an empty directory.
@@ -114,8 +115,9 @@ package struct CheckpointArchive: Sendable {
       throw DataError(.damaged, "it was removed from a full disk")
     }
     let status = try run("zstd --test --progress \"$ARCHIVE\"", ["ARCHIVE": archive])
-    guard status.code != 0 else { return }
-    throw DataError(.damaged, status.message)
+    guard status.code == 0 else {
+      throw DataError(.damaged, status.message)
+    }
   }
 
   /// Creates an empty directory for the copy of a task's directory. Only the task's user can enter it.
@@ -142,8 +144,9 @@ package struct CheckpointArchive: Sendable {
     extraVariables: [String: String] = [:]
   ) throws(DataError) {
     let status = try run(line, in: directory, redirection, extraVariables: extraVariables)
-    guard status.code != 0 else { return }
-    throw DataError(.system, status.message)
+    guard status.code == 0 else {
+      throw DataError(.system, status.message)
+    }
   }
 
   /// Runs a shell line as the tasks' user.

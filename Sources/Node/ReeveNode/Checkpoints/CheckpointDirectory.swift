@@ -30,11 +30,12 @@ package struct CheckpointDirectory: CheckpointStore {
   ) -> String { "\(directory(of: task))/\(checkpoint)\(ending)" }
 
   private func checkExists() throws(DataError) {
-    guard access("\(root)/\(Self.markerFileName)", F_OK) != 0 else { return }
-    throw DataError(
-      .system,
-      "\(Self.markerFileName) is missing in \(root); check that the file system is mounted"
-    )
+    guard access("\(root)/\(Self.markerFileName)", F_OK) == 0 else {
+      throw DataError(
+        .system,
+        "\(Self.markerFileName) is missing in \(root); check that the file system is mounted"
+      )
+    }
   }
 
   package func list(_ task: String) throws(DataError) -> [Checkpoint] {

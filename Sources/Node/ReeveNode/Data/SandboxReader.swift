@@ -57,11 +57,12 @@ package final class SandboxReader: Sendable {
   }
 
   private static func check(_ path: String) throws(DataError) {
-    guard !TaskFile(path: path, kind: .file).isPathValid else { return }
-    throw DataError(
-      .missing,
-      "invalid sandbox path \(path.quoted); use a relative path, such as \"results/a.csv\""
-    )
+    guard TaskFile(path: path, kind: .file).isPathValid else {
+      throw DataError(
+        .missing,
+        "invalid sandbox path \(path.quoted); use a relative path, such as \"results/a.csv\""
+      )
+    }
   }
 
   /// - Returns: `nil` if nothing is there.

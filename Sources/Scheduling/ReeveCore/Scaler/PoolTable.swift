@@ -26,9 +26,10 @@ package struct PoolTable: Equatable, Sendable {
   func check(_ previous: [MachinePool], before pools: [MachinePool]) throws(Refusal) {
     for pool in pools {
       let current = self[pool.name]?.pool
-      guard current != pool, current != previous.first(where: { $0.name == pool.name }) else { continue }
-      let problem = "pool \(pool.name.quoted) has changed meanwhile"
-      throw Refusal(.conflict, field: "previous", problem, hint: "read it again, and repeat your change")
+      if current != pool, current != previous.first(where: { $0.name == pool.name }) {
+        let problem = "pool \(pool.name.quoted) has changed meanwhile"
+        throw Refusal(.conflict, field: "previous", problem, hint: "read it again, and repeat your change")
+      }
     }
   }
 

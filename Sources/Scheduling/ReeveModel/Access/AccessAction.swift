@@ -37,26 +37,28 @@ extension Caller {
 
   /// Rejects an action that the caller's level doesn't allow even for its own jobs.
   package func authorize(_ action: AccessAction) throws(Refusal) {
-    guard !may(action, owner: user) else { return }
-    let neededLevel = action == .manageCluster || action == .manageAccess ? AccessLevel.operator : .user
-    throw Refusal(
-      .denied,
-      "\(action.words) needs the access level \(neededLevel.rawValue), but \(user.quoted) has the level "
-        + "\(access.rawValue)",
-      hint: "ask an operator"
-    )
+    guard may(action, owner: user) else {
+      let neededLevel = action == .manageCluster || action == .manageAccess ? AccessLevel.operator : .user
+      throw Refusal(
+        .denied,
+        "\(action.words) needs the access level \(neededLevel.rawValue), but \(user.quoted) has the level "
+          + "\(access.rawValue)",
+        hint: "ask an operator"
+      )
+    }
   }
 
   /// Rejects an action on another user's job.
   package func authorize(_ action: AccessAction, on job: JobID, of owner: String) throws(Refusal) {
     try authorize(action)
-    guard !may(action, owner: owner) else { return }
-    throw Refusal(
-      .denied,
-      field: "job",
-      "job \(job.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted)",
-      hint: "ask its owner or an operator"
-    )
+    guard may(action, owner: owner) else {
+      throw Refusal(
+        .denied,
+        field: "job",
+        "job \(job.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted)",
+        hint: "ask its owner or an operator"
+      )
+    }
   }
 
   /// Returns the owner of a new job or framework, which is the caller.

@@ -45,8 +45,9 @@ package struct CredentialRecord: Hashable, Sendable {
 
   /// Checks the time for which a new token or invitation is valid.
   package static func validate(lifetime: TimeSpan, field: String) throws(Refusal) {
-    guard lifetime < .seconds(1) || lifetime > Limits.timeLimit else { return }
-    throw Refusal(.invalid, field: field, "the time is out of range", hint: "use 1s to 3650d")
+    if lifetime < .seconds(1) || lifetime > Limits.timeLimit {
+      throw Refusal(.invalid, field: field, "the time is out of range", hint: "use 1s to 3650d")
+    }
   }
 
   /// An ID as users see it: 16 hexadecimal digits.

@@ -13,11 +13,12 @@ package struct TokenHistory: Hashable, Sendable {
   package init() {}
 
   package func admitLogin(of task: TaskNumber) throws(Refusal) {
-    guard task < firstTrustedTask else { return }
-    throw Refusal(
-      .denied,
-      "the task gets no login, because it was submitted before the cluster's token was replaced",
-      hint: "submit the job again"
-    )
+    if task < firstTrustedTask {
+      throw Refusal(
+        .denied,
+        "the task gets no login, because it was submitted before the cluster's token was replaced",
+        hint: "submit the job again"
+      )
+    }
   }
 }

@@ -28,9 +28,10 @@ extension UserRecord {
         )
       }
     }
-    guard isDisabled else { return }
-    let hint = "ask an operator to run \(enablingCommand)"
-    throw Refusal(.denied, field: "user", "user \(name.quoted) is disabled", hint: hint)
+    if isDisabled {
+      let hint = "ask an operator to run \(enablingCommand)"
+      throw Refusal(.denied, field: "user", "user \(name.quoted) is disabled", hint: hint)
+    }
   }
 
   /// A local user can begin new work. The margin excludes requests that were under way at the revocation.

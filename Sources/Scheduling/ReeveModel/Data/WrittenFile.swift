@@ -52,11 +52,12 @@ package struct WrittenFile: Hashable, Sendable {
 
   /// Rejects more files than one task may have.
   package static func checkSize(of paths: some Collection<String>) throws(Refusal) {
-    guard wireBytesMax(of: paths) > Limits.writtenFileBytes else { return }
-    throw Refusal(
-      .tooLarge,
-      "the list of the task's \(paths.count) files exceeds \(Amounts.size(Int64(Limits.writtenFileBytes)))",
-      hint: "pack them into an archive, or write them in several tasks"
-    )
+    if wireBytesMax(of: paths) > Limits.writtenFileBytes {
+      throw Refusal(
+        .tooLarge,
+        "the list of the task's \(paths.count) files exceeds \(Amounts.size(Int64(Limits.writtenFileBytes)))",
+        hint: "pack them into an archive, or write them in several tasks"
+      )
+    }
   }
 }

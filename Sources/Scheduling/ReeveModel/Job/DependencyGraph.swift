@@ -21,13 +21,14 @@ package struct DependencyGraph {
 
   /// Throws a refusal that shows the cycle, if there is one.
   package func validate() throws(Refusal) {
-    guard let cycle = cycle() else { return }
-    throw Refusal(
-      .cycle,
-      field: "tasks[\(cycle[0])].after",
-      "dependency cycle: \(path(cycle))",
-      hint: "remove one of these dependencies"
-    )
+    if let cycle = cycle() {
+      throw Refusal(
+        .cycle,
+        field: "tasks[\(cycle[0])].after",
+        "dependency cycle: \(path(cycle))",
+        hint: "remove one of these dependencies"
+      )
+    }
   }
 
   /// Formats a cycle as `a → b → a`. The middle of a long one is left out.

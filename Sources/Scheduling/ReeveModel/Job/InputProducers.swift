@@ -60,13 +60,14 @@ extension JobSpec {
           hint: "use fewer patterns, or name each input"
         )
       }
-      guard let pattern = unmatched.min() else { continue }
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(entry)].inputs",
-        "the pattern \(pattern.quoted) matches no output of the tasks that \(taskNames[entry].quoted) depends on",
-        hint: "add the task that writes these files to its dependencies, and declare them as outputs there"
-      )
+      if let pattern = unmatched.min() {
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(entry)].inputs",
+          "the pattern \(pattern.quoted) matches no output of the tasks that \(taskNames[entry].quoted) depends on",
+          hint: "add the task that writes these files to its dependencies, and declare them as outputs there"
+        )
+      }
     }
     return byEntry
   }

@@ -74,15 +74,14 @@ extension JobSpec {
     for array in arrays { byName[taskNames[Int(array.entry)]] = array }
     for entry in 0..<entryCount {
       let name = taskNames[entry]
-      guard let (stem, index) = Self.numbered(name), byName[stem]?.element(ofIndex: index) != nil else {
-        continue
+      if let (stem, index) = Self.numbered(name), byName[stem]?.element(ofIndex: index) != nil {
+        throw Refusal(
+          .duplicate,
+          field: "tasks[\(entry)].id",
+          "task ID \(name.quoted) is already used by the array \(stem.quoted)",
+          hint: "choose another ID"
+        )
       }
-      throw Refusal(
-        .duplicate,
-        field: "tasks[\(entry)].id",
-        "task ID \(name.quoted) is already used by the array \(stem.quoted)",
-        hint: "choose another ID"
-      )
     }
   }
 

@@ -32,8 +32,9 @@ extension JobSpec {
           fields[String(name.dropFirst(ValueFields.prefix.count))] = key
           continue
         }
-        guard !onlyFields, let (message, hint) = problem(with: name, under: key, of: entry) else { continue }
-        throw Refusal(.invalid, field: "tasks[\(entry)].\(key)", message, hint: hint)
+        if !onlyFields, let (message, hint) = problem(with: name, under: key, of: entry) {
+          throw Refusal(.invalid, field: "tasks[\(entry)].\(key)", message, hint: hint)
+        }
       }
       if !fields.isEmpty { try array(ofEntry: entry)?.require(fields) }
       if let array = array(ofEntry: entry), !fields.isEmpty || uses.contains(where: { $0.name == "value" }) {
@@ -115,13 +116,14 @@ extension TaskArray {
   fileprivate func requireUnchanged(in slots: [ShellSlot]) throws(Refusal) {
     let slots = Dictionary(grouping: slots, by: \.name)
     func check(_ value: String, as name: String, variable: @autoclosure () -> String) throws(Refusal) {
-      guard slots[name]?.contains(where: { $0.changes(value.utf8) }) == true else { return }
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(entry)].command",
-        "the shell could read the value \(TaskView.shortened(value).quoted) of %{\(name)} as code",
-        hint: "write \"$\(variable())\" to pass it unchanged; if it is code, put eval before the command"
-      )
+      if slots[name]?.contains(where: { $0.changes(value.utf8) }) == true {
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(entry)].command",
+          "the shell could read the value \(TaskView.shortened(value).quoted) of %{\(name)} as code",
+          hint: "write \"$\(variable())\" to pass it unchanged; if it is code, put eval before the command"
+        )
+      }
     }
     func check(_ value: String, ofField name: String) throws(Refusal) {
       try check(value, as: ValueFields.prefix + name, variable: ValueFields.variable(for: name))
@@ -147,16 +149,17 @@ extension TaskArray {
     for element in 0..<(grid == nil ? values.count : 1) {
       let text = value(at: element) ?? ""
       let names = ValueFields(of: text).all.map(\.name)
-      guard let name = Set(keys.keys).subtracting(names).min(), let key = keys[name] else { continue }
-      let subject = grid == nil ? "value \(element + 1), \(TaskView.shortened(text).quoted)," : "the grid"
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(entry)].\(key)",
-        "\(subject) has no field \(name.quoted) for %{value.\(name)}",
-        hint: names.isEmpty
-          ? "use %{value}, or JSON objects with 1 to \(ValueFields.countMax) fields"
-          : "add it, or use one of: \(names.prefix(20).map(\.quoted).joined(separator: ", "))"
-      )
+      if let name = Set(keys.keys).subtracting(names).min(), let key = keys[name] {
+        let subject = grid == nil ? "value \(element + 1), \(TaskView.shortened(text).quoted)," : "the grid"
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(entry)].\(key)",
+          "\(subject) has no field \(name.quoted) for %{value.\(name)}",
+          hint: names.isEmpty
+            ? "use %{value}, or JSON objects with 1 to \(ValueFields.countMax) fields"
+            : "add it, or use one of: \(names.prefix(20).map(\.quoted).joined(separator: ", "))"
+        )
+      }
     }
   }
 }

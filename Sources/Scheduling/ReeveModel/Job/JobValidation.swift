@@ -41,13 +41,14 @@ extension JobSpec {
   private func validateTemplateUse() throws(Refusal) {
     var isUsed = [Bool](repeating: false, count: templates.count)
     for template in taskTemplates { isUsed[Int(template)] = true }
-    guard let unused = isUsed.firstIndex(of: false) else { return }
-    throw Refusal(
-      .invalid,
-      field: "templates[\(unused)]",
-      "no task uses template \(unused)",
-      hint: "leave it out"
-    )
+    if let unused = isUsed.firstIndex(of: false) {
+      throw Refusal(
+        .invalid,
+        field: "templates[\(unused)]",
+        "no task uses template \(unused)",
+        hint: "leave it out"
+      )
+    }
   }
 
   private func validateCount() throws(Refusal) {
@@ -146,13 +147,14 @@ extension JobSpec {
     }
     var index = NameIndex(capacity: entryCount)
     for task in 0..<entryCount {
-      guard let duplicateIndex = index.insert(task, of: taskNames) else { continue }
-      throw Refusal(
-        .duplicate,
-        field: "tasks[\(task)].id",
-        "task ID \(taskNames[task].quoted) is already used by tasks[\(duplicateIndex)]",
-        hint: "give each task of a job its own ID"
-      )
+      if let duplicateIndex = index.insert(task, of: taskNames) {
+        throw Refusal(
+          .duplicate,
+          field: "tasks[\(task)].id",
+          "task ID \(taskNames[task].quoted) is already used by tasks[\(duplicateIndex)]",
+          hint: "give each task of a job its own ID"
+        )
+      }
     }
   }
 

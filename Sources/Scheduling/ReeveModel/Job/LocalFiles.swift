@@ -26,14 +26,14 @@ package struct LocalFiles: Hashable, Sendable {
   package var wireBytesMax: Int { stamps.reduce(0) { $0 + $1.name.utf8.count + 64 } }
 
   func validate() throws(Refusal) {
-    guard stamps.count > Self.countMax || stamps.contains(where: { $0.name.utf8.count > Limits.pathBytes })
-    else { return }
-    throw Refusal(
-      .tooLarge,
-      field: "local_files",
-      "the list of \(stamps.count) local files is too large",
-      hint: "send at most \(Self.countMax) names, each of at most \(Limits.pathBytes) bytes"
-    )
+    if stamps.count > Self.countMax || stamps.contains(where: { $0.name.utf8.count > Limits.pathBytes }) {
+      throw Refusal(
+        .tooLarge,
+        field: "local_files",
+        "the list of \(stamps.count) local files is too large",
+        hint: "send at most \(Self.countMax) names, each of at most \(Limits.pathBytes) bytes"
+      )
+    }
   }
 }
 

@@ -242,14 +242,15 @@ private struct Finder {
     for name: String,
     from entry: Int
   ) throws(Refusal) {
-    guard kind.condition == .failed else { return }
-    throw Refusal(
-      .invalid,
-      field: "tasks[\(entry)].after",
-      "%{\(name)} refers to a value of task \(task.quoted), but \(spec.taskNames[entry].quoted) only "
-        + "runs if that task fails, and failed tasks set no values",
-      hint: "refer to another task, or pass the value in a file"
-    )
+    if kind.condition == .failed {
+      throw Refusal(
+        .invalid,
+        field: "tasks[\(entry)].after",
+        "%{\(name)} refers to a value of task \(task.quoted), but \(spec.taskNames[entry].quoted) only "
+          + "runs if that task fails, and failed tasks set no values",
+        hint: "refer to another task, or pass the value in a file"
+      )
+    }
   }
 }
 

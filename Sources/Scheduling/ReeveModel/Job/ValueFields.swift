@@ -56,15 +56,16 @@ package struct ValueFields: Hashable, Sendable {
           hint: "use letters, digits, '_', '-' and '.'"
         )
       }
-      guard let other = owners.updateValue(name, forKey: variable(for: name)) else { continue }
-      let problem =
-        other == name ? "is named twice" : "would share \(variable(for: name)) with \(other.quoted)"
-      throw Refusal(
-        .duplicate,
-        field: field,
-        "\(noun) \(i + 1), \(name.quoted), \(problem)",
-        hint: "rename or remove it"
-      )
+      if let other = owners.updateValue(name, forKey: variable(for: name)) {
+        let problem =
+          other == name ? "is named twice" : "would share \(variable(for: name)) with \(other.quoted)"
+        throw Refusal(
+          .duplicate,
+          field: field,
+          "\(noun) \(i + 1), \(name.quoted), \(problem)",
+          hint: "rename or remove it"
+        )
+      }
     }
   }
 

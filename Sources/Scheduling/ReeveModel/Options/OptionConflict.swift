@@ -38,8 +38,9 @@ extension TaskTemplate {
   package func validateCombination(at path: String) throws(Refusal) {
     let context = OptionContext()
     for conflict in OptionConflict.rejected {
-      guard let problem = conflict.problem(self, context) else { continue }
-      throw Refusal(.invalid, field: "\(path).\(conflict.key)", problem, hint: conflict.hint)
+      if let problem = conflict.problem(self, context) {
+        throw Refusal(.invalid, field: "\(path).\(conflict.key)", problem, hint: conflict.hint)
+      }
     }
   }
 }

@@ -45,13 +45,14 @@ extension AttributeConstraint {
   }
 
   func validateTimeLeft(field: String) throws(Refusal) {
-    guard isNegated || values.count != 1 || NodeLifetime.time(values[0]) == nil else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "invalid constraint \(text.quoted)",
-      hint: "give the time that the node must have left, such as time-left=2h"
-    )
+    if isNegated || values.count != 1 || NodeLifetime.time(values[0]) == nil {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid constraint \(text.quoted)",
+        hint: "give the time that the node must have left, such as time-left=2h"
+      )
+    }
   }
 }
 

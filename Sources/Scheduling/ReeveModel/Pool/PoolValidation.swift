@@ -57,24 +57,26 @@ extension MachinePool {
   /// Checks the name of a pool. Providers use it in tags and host names.
   package static func validate(name: String, field: String) throws(Refusal) {
     let isAllowed = name.utf8.allSatisfy { (0x61...0x7a).contains($0) || "0123456789-".utf8.contains($0) }
-    guard !isAllowed || !(1...32).contains(name.utf8.count) || name.hasPrefix("-") else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "invalid pool name \(name.quoted)",
-      hint: "use 1 to 32 lower-case letters, digits or '-', such as \"spot-2\""
-    )
+    if !isAllowed || !(1...32).contains(name.utf8.count) || name.hasPrefix("-") {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid pool name \(name.quoted)",
+        hint: "use 1 to 32 lower-case letters, digits or '-', such as \"spot-2\""
+      )
+    }
   }
 
   private func validateProvider(field: String) throws(Refusal) {
     guard !Self.builtInProviders.contains(provider) else { return }
-    guard !provider.hasPrefix("/") || !Self.isLine(provider) else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "invalid provider \(provider.quoted)",
-      hint: "use \(Self.builtInProviders.joined(separator: ", ")), or the absolute path of a script"
-    )
+    guard provider.hasPrefix("/"), Self.isLine(provider) else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid provider \(provider.quoted)",
+        hint: "use \(Self.builtInProviders.joined(separator: ", ")), or the absolute path of a script"
+      )
+    }
   }
 
   private func validateMachine(at path: String) throws(Refusal) {
@@ -127,13 +129,14 @@ extension MachinePool {
         hint: "use the URL from which machines download Reeve"
       )
     }
-    guard DataChecksum(hexadecimal: packageSHA256) == nil else { return }
-    throw Refusal(
-      .invalid,
-      field: path + "packageSHA256",
-      "invalid SHA-256 \(packageSHA256.quoted) of the package",
-      hint: "use the 64 digits that `sha256sum` prints"
-    )
+    if DataChecksum(hexadecimal: packageSHA256) == nil {
+      throw Refusal(
+        .invalid,
+        field: path + "packageSHA256",
+        "invalid SHA-256 \(packageSHA256.quoted) of the package",
+        hint: "use the 64 digits that `sha256sum` prints"
+      )
+    }
   }
 
   private static func isLine(_ text: String) -> Bool {
@@ -141,13 +144,14 @@ extension MachinePool {
   }
 
   private static func validate(_ span: TimeSpan, from shortest: TimeSpan, field: String) throws(Refusal) {
-    guard span < shortest || span > Limits.timeLimit else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "the time \(Quantity.text(span)) is out of range",
-      hint: "use \(Quantity.text(shortest)) to 3650d"
-    )
+    if span < shortest || span > Limits.timeLimit {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the time \(Quantity.text(span)) is out of range",
+        hint: "use \(Quantity.text(shortest)) to 3650d"
+      )
+    }
   }
 }
 
@@ -161,13 +165,14 @@ extension PoolCommand {
       throw Refusal(.invalid, field: "machines", "no limit given", hint: "limit the machines or the hours")
     case .limit(let machines, let time):
       if let machines { try Self.validate(machines: machines, field: "machines") }
-      guard let time, time < .zero || time > Limits.machineTime else { return }
-      throw Refusal(
-        .invalid,
-        field: "hours",
-        "the limit of \(Quantity.text(time)) is out of range",
-        hint: "use up to 100000000 hours, or 0 for no limit"
-      )
+      if let time, time < .zero || time > Limits.machineTime {
+        throw Refusal(
+          .invalid,
+          field: "hours",
+          "the limit of \(Quantity.text(time)) is out of range",
+          hint: "use up to 100000000 hours, or 0 for no limit"
+        )
+      }
     }
   }
 
@@ -178,23 +183,25 @@ extension PoolCommand {
     var names: Set<String> = []
     for (i, pool) in pools.enumerated() {
       try pool.validate(at: "pools[\(i)].")
-      guard !names.insert(pool.name).inserted else { continue }
-      throw Refusal(
-        .duplicate,
-        field: "pools[\(i)].name",
-        "pool \(pool.name.quoted) is given twice",
-        hint: "give each pool its own name"
-      )
+      guard names.insert(pool.name).inserted else {
+        throw Refusal(
+          .duplicate,
+          field: "pools[\(i)].name",
+          "pool \(pool.name.quoted) is given twice",
+          hint: "give each pool its own name"
+        )
+      }
     }
   }
 
   fileprivate static func validate(machines: Int, field: String) throws(Refusal) {
-    guard !Limits.machines.contains(machines) else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "the limit of \(machines) machines is out of range",
-      hint: "use 0 to \(Limits.machines.upperBound)"
-    )
+    guard Limits.machines.contains(machines) else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the limit of \(machines) machines is out of range",
+        hint: "use 0 to \(Limits.machines.upperBound)"
+      )
+    }
   }
 }

@@ -49,13 +49,14 @@ package struct ContainerMount: Hashable, Sendable {
         hint: "use another target, such as /mnt"
       )
     }
-    guard targetParts.isEmpty || targetParts.contains("..") else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "invalid mount target \(target.quoted)",
-      hint: "use a directory below '/' without '..', such as /mnt"
-    )
+    if targetParts.isEmpty || targetParts.contains("..") {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid mount target \(target.quoted)",
+        hint: "use a directory below '/' without '..', such as /mnt"
+      )
+    }
   }
 
   fileprivate var targetParts: [Substring] { target.pathParts }
@@ -94,13 +95,14 @@ extension [ContainerMount] {
     var targets: Set<[Substring]> = []
     for mount in self {
       try mount.validate(field: field)
-      guard !targets.insert(mount.targetParts).inserted else { continue }
-      throw Refusal(
-        .duplicate,
-        field: field,
-        "two mounts have the target \(mount.target.quoted)",
-        hint: "remove one of them, or give it another target"
-      )
+      guard targets.insert(mount.targetParts).inserted else {
+        throw Refusal(
+          .duplicate,
+          field: field,
+          "two mounts have the target \(mount.target.quoted)",
+          hint: "remove one of them, or give it another target"
+        )
+      }
     }
   }
 

@@ -52,13 +52,14 @@ extension JobSpec {
   /// - Throws: a refusal that names the task.
   package func validateContainers(within constraints: [AttributeConstraint]) throws(Refusal) {
     for (i, template) in templates.enumerated() {
-      guard let container = template.container, !constraints.contains(container.constraint) else { continue }
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].\(container.constraintKey)",
-        "the task has a container, but the offers may be for nodes that can't run it",
-        hint: "set the same image and driver in the demand"
-      )
+      if let container = template.container, !constraints.contains(container.constraint) {
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].\(container.constraintKey)",
+          "the task has a container, but the offers may be for nodes that can't run it",
+          hint: "set the same image and driver in the demand"
+        )
+      }
     }
   }
 }

@@ -138,13 +138,14 @@ extension JobSpec {
       let array = arrays.first?.entry == UInt32(entry) ? arrays.popFirst() : nil
       let template = Int(taskTemplates[entry])
       counts[template] += array.map { $0.runs.reduce(0) { $0 + Int($1.count) } } ?? 1
-      guard counts[template] > 1, let (key, file) = fileSharedByTasks[template] else { continue }
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(entry)].\(key)",
-        "several tasks would overwrite the file \(file.quoted)",
-        hint: "add %{index} or %{task} to the name, or append to the file"
-      )
+      if counts[template] > 1, let (key, file) = fileSharedByTasks[template] {
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(entry)].\(key)",
+          "several tasks would overwrite the file \(file.quoted)",
+          hint: "add %{index} or %{task} to the name, or append to the file"
+        )
+      }
     }
   }
 

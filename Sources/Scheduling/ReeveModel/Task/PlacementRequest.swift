@@ -76,12 +76,13 @@ package struct PlacementRequest: Hashable, Sendable {
         hint: "sort them by name"
       )
     }
-    guard let unit = units.first(where: { !$0.ids.isEmpty }) else { return }
-    throw Refusal(
-      .invalid,
-      field: "\(path).resources.\(unit.name)",
-      "a task can't choose specific units of the resource \(unit.name.quoted)",
-      hint: "request a number, such as \(unit.count)"
-    )
+    if let unit = units.first(where: { !$0.ids.isEmpty }) {
+      throw Refusal(
+        .invalid,
+        field: "\(path).resources.\(unit.name)",
+        "a task can't choose specific units of the resource \(unit.name.quoted)",
+        hint: "request a number, such as \(unit.count)"
+      )
+    }
   }
 }

@@ -24,13 +24,14 @@ extension [AttributeConstraint] {
 
   package func validatePreferences(field: String) throws(Refusal) {
     try validate(field: field)
-    guard let rule = first(where: \.isAboutTimeLeft) else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "\(rule.text.quoted) can't be a preference",
-      hint: "make it a constraint"
-    )
+    if let rule = first(where: \.isAboutTimeLeft) {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "\(rule.text.quoted) can't be a preference",
+        hint: "make it a constraint"
+      )
+    }
   }
 }
 

@@ -99,14 +99,15 @@ package struct ResourceChange: Hashable, Sendable {
       )
     }
     let least = warning?.before ?? .zero
-    guard limit <= least || limit > Limits.timeLimit else { return }
-    throw Refusal(
-      .invalid,
-      field: "time",
-      "time limit \(Quantity.text(limit)) is out of range",
-      hint:
-        "use more than \(warning == nil ? "" : "the warning time of ")\(Quantity.text(least)), and at most ten years"
-    )
+    if limit <= least || limit > Limits.timeLimit {
+      throw Refusal(
+        .invalid,
+        field: "time",
+        "time limit \(Quantity.text(limit)) is out of range",
+        hint:
+          "use more than \(warning == nil ? "" : "the warning time of ")\(Quantity.text(least)), and at most ten years"
+      )
+    }
   }
 
   package func applied(to oldResources: Resources) -> Resources {

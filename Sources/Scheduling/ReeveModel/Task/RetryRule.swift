@@ -64,13 +64,14 @@ package struct TimeWarning: Hashable, Sendable {
   ]
 
   func validateSignal(field: String) throws(Refusal) {
-    guard !Self.signals.contains(where: { $0.number == signal }) else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "signal \(signal) can't be used as a warning",
-      hint: "use one of: \(Self.signals.map(\.name).joined(separator: ", "))"
-    )
+    guard Self.signals.contains(where: { $0.number == signal }) else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "signal \(signal) can't be used as a warning",
+        hint: "use one of: \(Self.signals.map(\.name).joined(separator: ", "))"
+      )
+    }
   }
 
   package var signalName: String {

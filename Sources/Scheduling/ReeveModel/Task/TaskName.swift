@@ -61,15 +61,14 @@ extension JobID {
       )
     }
     // An ID such as `20260105_1200` is too common to reserve it for Slurm's `12_3`.
-    guard text.contains("."), let indexed = TaskSelector.indexed(text), JobID(indexed.name).isNumber else {
-      return
+    if text.contains("."), let indexed = TaskSelector.indexed(text), JobID(indexed.name).isNumber {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the job ID \(text.quoted) is reserved, because it names a task of job \(indexed.name)",
+        hint: "add a letter, such as \"v\(text)\""
+      )
     }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "the job ID \(text.quoted) is reserved, because it names a task of job \(indexed.name)",
-      hint: "add a letter, such as \"v\(text)\""
-    )
   }
 }
 

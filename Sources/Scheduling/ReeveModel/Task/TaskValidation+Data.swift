@@ -71,12 +71,13 @@ extension TaskTemplate {
   }
 
   private func refuseMany(_ names: [String], field: String) throws(Refusal) {
-    guard names.count > Limits.dataNames else { return }
-    throw Refusal(
-      .tooLarge,
-      field: field,
-      "too many names (\(names.count))",
-      hint: "use at most \(Limits.dataNames)"
-    )
+    if names.count > Limits.dataNames {
+      throw Refusal(
+        .tooLarge,
+        field: field,
+        "too many names (\(names.count))",
+        hint: "use at most \(Limits.dataNames)"
+      )
+    }
   }
 }

@@ -244,13 +244,14 @@ func tooMuch(_ bytes: Int, at path: String) -> Refusal {
 }
 
 func refuseNUL(_ text: String, noun: String, field: String) throws(Refusal) {
-  guard text.utf8.contains(0) else { return }
-  throw Refusal(
-    .invalid,
-    field: field,
-    "the \(noun) \(text.quoted) contains a NUL byte",
-    hint: "remove the NUL byte"
-  )
+  if text.utf8.contains(0) {
+    throw Refusal(
+      .invalid,
+      field: field,
+      "the \(noun) \(text.quoted) contains a NUL byte",
+      hint: "remove the NUL byte"
+    )
+  }
 }
 
 func emptyProgram(at path: String) -> Refusal {

@@ -97,11 +97,12 @@ package struct SlurmAllocation: Sendable {
     if nodes > Limits.gangNodes, let option = nodesOption ?? tasksOption {
       throw option.refusal("the script needs \(nodes) nodes", hint: "use at most \(Limits.gangNodes)")
     }
-    guard let listedNodes, listedNodes < nodes, let listOption else { return }
-    throw listOption.refusal(
-      "the script needs \(nodes) nodes, but the list has \(listedNodes)",
-      hint: "list all nodes that it may use"
-    )
+    if let listedNodes, listedNodes < nodes, let listOption {
+      throw listOption.refusal(
+        "the script needs \(nodes) nodes, but the list has \(listedNodes)",
+        hint: "list all nodes that it may use"
+      )
+    }
   }
 
   /// Says that the script gets fewer nodes than it requests. `nil`: it gets all.

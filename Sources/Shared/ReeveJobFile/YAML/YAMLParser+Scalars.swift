@@ -31,10 +31,9 @@ extension YAMLParser {
 
   /// Throws unless the tag is missing or is the default tag `expectedTag`. Settings can have any tag.
   func checkTag(_ tag: UnsafePointer<UInt8>?, is expectedTag: String, at offset: Int) throws(Refusal) {
-    guard !isSettings, let tag = Self.name(of: tag), tag != Self.coreTag + expectedTag, tag != "!" else {
-      return
+    if !isSettings, let tag = Self.name(of: tag), tag != Self.coreTag + expectedTag, tag != "!" {
+      throw unreadTag(tag, at: offset)
     }
-    throw unreadTag(tag, at: offset)
   }
 
   static func name(of tag: UnsafePointer<UInt8>?) -> String? {

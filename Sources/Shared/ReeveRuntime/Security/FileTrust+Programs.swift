@@ -20,15 +20,16 @@ extension FileTrust {
   ///
   /// The caller reports a missing program.
   package static func check(program path: String, field: String) throws(Refusal) {
-    guard !isInstalledWithReeve(path),
+    if !isInstalledWithReeve(path),
       let problem = weakness(of: path) ?? interpreter(of: path).flatMap(weakness)
-    else { return }
-    throw Refusal(
-      .denied,
-      field: field,
-      "another user could replace \"\(path)\", which runs as \(userName(of: geteuid())): \(problem)",
-      hint: "copy the program to a directory that only you or root can change, and run `chmod go-w` on it"
-    )
+    {
+      throw Refusal(
+        .denied,
+        field: field,
+        "another user could replace \"\(path)\", which runs as \(userName(of: geteuid())): \(problem)",
+        hint: "copy the program to a directory that only you or root can change, and run `chmod go-w` on it"
+      )
+    }
   }
 
   /// Checks the programs and scripts that a shell command names by their paths.

@@ -17,14 +17,15 @@ package enum FileTrust {
       try check(directory: candidateFile.deletingLastPathComponent().path)
     }
     var fileStatus = stat()
-    guard stat(path, &fileStatus) == 0, !isTrusted(fileStatus.st_uid) else { return }
-    throw Refusal(
-      .denied,
-      field: "token",
-      "the token file \"\(path)\" belongs to the user \(userName(of: fileStatus.st_uid)), who could "
-        + "control the cluster",
-      hint: "remove the file, or run `chown \(userName(of: geteuid())) \(path)` if you trust that user"
-    )
+    if stat(path, &fileStatus) == 0, !isTrusted(fileStatus.st_uid) {
+      throw Refusal(
+        .denied,
+        field: "token",
+        "the token file \"\(path)\" belongs to the user \(userName(of: fileStatus.st_uid)), who could "
+          + "control the cluster",
+        hint: "remove the file, or run `chown \(userName(of: geteuid())) \(path)` if you trust that user"
+      )
+    }
   }
 
   private static func check(directory: String) throws(Refusal) {
@@ -40,15 +41,16 @@ package enum FileTrust {
         hint: "start Reeve as that user, or use a directory of your own"
       )
     }
-    guard isWritableByOthers(fileStatus) else { return }
-    // Directories such as /tmp must stay writable.
-    let repair = fileStatus.st_mode & S_ISVTX == 0 ? ", or run `chmod go-w \(directory)`" : ""
-    throw Refusal(
-      .denied,
-      field: "token",
-      "other users can write to \"\(directory)\" and could replace the token in it",
-      hint: "use a directory of your own\(repair)"
-    )
+    if isWritableByOthers(fileStatus) {
+      // Directories such as /tmp must stay writable.
+      let repair = fileStatus.st_mode & S_ISVTX == 0 ? ", or run `chmod go-w \(directory)`" : ""
+      throw Refusal(
+        .denied,
+        field: "token",
+        "other users can write to \"\(directory)\" and could replace the token in it",
+        hint: "use a directory of your own\(repair)"
+      )
+    }
   }
 
   private static func isTrusted(_ user: uid_t) -> Bool {

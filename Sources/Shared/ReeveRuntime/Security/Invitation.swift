@@ -44,13 +44,14 @@ package struct Invitation: Sendable, Equatable {
 
   /// Checks that the cluster with this token has made an invitation. The master's core checks the rest.
   package static func verify(id: UInt64, secret: String, with token: Token) throws(Refusal) {
-    guard !Token(text: Self.secret(of: id, token)).matches(secret.utf8) else { return }
-    throw Refusal(
-      .denied,
-      field: "join",
-      "the invitation was changed, or belongs to another cluster",
-      hint: "get a new one with `reeve nodes invite`"
-    )
+    guard Token(text: Self.secret(of: id, token)).matches(secret.utf8) else {
+      throw Refusal(
+        .denied,
+        field: "join",
+        "the invitation was changed, or belongs to another cluster",
+        hint: "get a new one with `reeve nodes invite`"
+      )
+    }
   }
 
   private static func secret(of id: UInt64, _ token: Token) -> String {

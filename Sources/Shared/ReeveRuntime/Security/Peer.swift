@@ -53,13 +53,14 @@ package struct Peer: Sendable {
 
   /// Throws unless the client is the agent of this node.
   package func check(isNode node: String) throws(Refusal) {
-    guard process?.name != ProcessName(.node, node) else { return }
-    throw Refusal(
-      .denied,
-      field: "certificate",
-      "the certificate is for \(process?.name.description ?? "no process"), not for node \(node)",
-      hint: "start the agent with the name under which it joined"
-    )
+    guard process?.name == ProcessName(.node, node) else {
+      throw Refusal(
+        .denied,
+        field: "certificate",
+        "the certificate is for \(process?.name.description ?? "no process"), not for node \(node)",
+        hint: "start the agent with the name under which it joined"
+      )
+    }
   }
 }
 

@@ -16,12 +16,13 @@ package struct PlacementTicket: Sendable {
 
   /// - Throws: `denied` unless a master with this token has signed the ticket.
   package func verify(_ signature: String, with token: Token) throws(Refusal) {
-    guard !Token(text: self.signature(by: token)).matches(signature.utf8) else { return }
-    throw Refusal(
-      .denied,
-      field: "ticket",
-      "the master hasn't assigned node \(name.quoted) to this rack under this number",
-      hint: "ask the master first"
-    )
+    guard Token(text: self.signature(by: token)).matches(signature.utf8) else {
+      throw Refusal(
+        .denied,
+        field: "ticket",
+        "the master hasn't assigned node \(name.quoted) to this rack under this number",
+        hint: "ask the master first"
+      )
+    }
   }
 }

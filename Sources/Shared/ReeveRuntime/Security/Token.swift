@@ -94,12 +94,13 @@ package struct Token: Sendable {
     let temporary = "\(path).\(getpid())"
     try writeWhole(random().text + "\n", to: temporary)
     defer { unlink(temporary) }
-    guard link(temporary, path) != 0, errno != EEXIST else { return }
-    throw Refusal(
-      .unavailable,
-      field: "token",
-      "can't create \"\(path)\": \(String(cString: strerror(errno)))"
-    )
+    if link(temporary, path) != 0, errno != EEXIST {
+      throw Refusal(
+        .unavailable,
+        field: "token",
+        "can't create \"\(path)\": \(String(cString: strerror(errno)))"
+      )
+    }
   }
 
   /// A hash that shows whether two tokens are equal, without revealing them.

@@ -64,9 +64,10 @@ func check(_ field: String, count: UInt64) throws(WireError) -> Int {
 func check<T: FixedWidthInteger>(_ field: String, _ column: [T], bits: Int) throws(WireError) {
   var combinedBits: T = 0
   for value in column { combinedBits |= value }
-  guard combinedBits >> T(bits) != 0 else { return }
-  let index = column.firstIndex { $0 >> T(bits) != 0 } ?? 0
-  throw WireError("\(field)[\(index)]", "\(column[index]) is not between 0 and 2^\(bits)")
+  if combinedBits >> T(bits) != 0 {
+    let index = column.firstIndex { $0 >> T(bits) != 0 } ?? 0
+    throw WireError("\(field)[\(index)]", "\(column[index]) is not between 0 and 2^\(bits)")
+  }
 }
 
 /// Throws if range ends decrease, or the last one isn't `count`.

@@ -20,8 +20,12 @@ struct ResizeItself: Command {
   @OptionGroup var connection: ConnectTimeoutOption
 
   func validate() throws {
-    guard size.change.isEmpty else { return }
-    throw UsageError("missing new resources", hint: "give --memory, --cpus or --disk, such as --memory +2GiB")
+    if size.change.isEmpty {
+      throw UsageError(
+        "missing new resources",
+        hint: "give --memory, --cpus or --disk, such as --memory +2GiB"
+      )
+    }
   }
 
   @concurrent func perform() async throws -> Int32 {

@@ -15,10 +15,11 @@ struct NodeSelection: ParsableArguments {
   var all = false
 
   func check() throws {
-    guard [!nodes.isEmpty, !rack.isEmpty, all].count(where: { $0 }) != 1 else { return }
-    throw UsageError(
-      nodes.isEmpty && rack.isEmpty ? "no node given" : "names, --rack and --all exclude each other",
-      hint: "use either names from `reeve nodes`, --rack or --all"
-    )
+    guard [!nodes.isEmpty, !rack.isEmpty, all].count(where: { $0 }) == 1 else {
+      throw UsageError(
+        nodes.isEmpty && rack.isEmpty ? "no node given" : "names, --rack and --all exclude each other",
+        hint: "use either names from `reeve nodes`, --rack or --all"
+      )
+    }
   }
 }

@@ -49,8 +49,9 @@ struct SetPools: Command {
       guard pool == nil else { return }
       throw UsageError("missing pool", hint: "name a pool, or a file with -f")
     }
-    guard let other = pool.map({ "the pool \($0.quoted)" }) ?? settings.names.first else { return }
-    throw UsageError.conflict("--file", other, hint: "write all settings into the file")
+    if let other = pool.map({ "the pool \($0.quoted)" }) ?? settings.names.first {
+      throw UsageError.conflict("--file", other, hint: "write all settings into the file")
+    }
   }
 
   @concurrent func perform() async throws -> Int32 {

@@ -135,8 +135,9 @@ extension PriorityCriteria.WeightedFactor {
       )
     }
     for (field, texts) in [("label", [term.label]), ("label_values", table.map(\.word))] {
-      guard texts.contains(where: { $0.utf8.contains(0) }) else { continue }
-      throw Refusal(.invalid, field: field, "\(field) contains a NUL byte", hint: "remove it")
+      if texts.contains(where: { $0.utf8.contains(0) }) {
+        throw Refusal(.invalid, field: field, "\(field) contains a NUL byte", hint: "remove it")
+      }
     }
     self.init(factor, weight: term.hasWeight ? term.weight : 1, per: term.hasUnit ? term.unit : nil)
   }

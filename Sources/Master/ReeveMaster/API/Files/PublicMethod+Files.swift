@@ -40,7 +40,8 @@ extension RPCError {
 extension Refusal {
   /// Rejects a field with too many bytes or entries.
   static func check(count: Int, of unit: String, atMost limit: Int, field: String) throws(Refusal) {
-    guard count > limit else { return }
-    throw Refusal(.tooLarge, field: field, "\(field) has \(count) \(unit)", hint: "send at most \(limit)")
+    if count > limit {
+      throw Refusal(.tooLarge, field: field, "\(field) has \(count) \(unit)", hint: "send at most \(limit)")
+    }
   }
 }

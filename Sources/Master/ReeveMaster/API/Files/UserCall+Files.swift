@@ -77,13 +77,14 @@ extension UserCall {
   }
 
   private static func check(path: String, field: String) throws(Refusal) {
-    guard !TaskFile(path: path, kind: .file).isPathValid else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "invalid sandbox path \(path.quoted)",
-      hint: "use a relative path without .., such as results/a.csv"
-    )
+    guard TaskFile(path: path, kind: .file).isPathValid else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid sandbox path \(path.quoted)",
+        hint: "use a relative path without .., such as results/a.csv"
+      )
+    }
   }
 }
 

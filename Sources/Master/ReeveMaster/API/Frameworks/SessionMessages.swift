@@ -109,8 +109,9 @@ extension FrameworkRequest {
 }
 
 private func checkCount(_ count: Int, atMost limit: Int, of field: String) throws(Refusal) {
-  guard count > limit else { return }
-  throw Refusal(.tooLarge, field: field, "too many \(field) (\(count))", hint: "send at most \(limit)")
+  if count > limit {
+    throw Refusal(.tooLarge, field: field, "too many \(field) (\(count))", hint: "send at most \(limit)")
+  }
 }
 
 private func validate(inputs: [String], countMax: Int) throws(Refusal) {
@@ -118,13 +119,14 @@ private func validate(inputs: [String], countMax: Int) throws(Refusal) {
   for (i, input) in inputs.enumerated() {
     // Only the core knows the framework's job. Any valid ID does for this check.
     _ = try DataName(parsing: input, of: FrameworkInfo.batchID, field: "inputs[\(i)]")
-    guard input.contains("%{") else { continue }
-    throw Refusal(
-      .invalid,
-      field: "inputs[\(i)]",
-      "\(input.quoted) has a placeholder",
-      hint: "name the file itself"
-    )
+    if input.contains("%{") {
+      throw Refusal(
+        .invalid,
+        field: "inputs[\(i)]",
+        "\(input.quoted) has a placeholder",
+        hint: "name the file itself"
+      )
+    }
   }
 }
 
@@ -252,13 +254,14 @@ extension JobSpec {
 extension TimeSpan {
   fileprivate init(timeout: Google_Protobuf_Duration, field: String) throws(Refusal) {
     try self.init(timeout, field: field)
-    guard self < .zero || self > Limits.timeLimit else { return }
-    throw Refusal(
-      .invalid,
-      field: field,
-      "\(timeout.seconds) seconds is out of range",
-      hint: "use 0 seconds to 3650 days"
-    )
+    if self < .zero || self > Limits.timeLimit {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "\(timeout.seconds) seconds is out of range",
+        hint: "use 0 seconds to 3650 days"
+      )
+    }
   }
 }
 

@@ -85,9 +85,10 @@ extension AttemptID {
   /// Converts the optional field `attempt_id`. An empty one gives `.none`.
   init(requested text: String) throws(Refusal) {
     self = AttemptID(text: text) ?? AttemptID.none
-    guard self == .none, !text.isEmpty else { return }
-    let hint = "use the attempt_id of a task, such as \"1.17\""
-    throw Refusal(.invalid, field: "attempt_id", "invalid attempt ID \(text.quoted)", hint: hint)
+    if self == .none, !text.isEmpty {
+      let hint = "use the attempt_id of a task, such as \"1.17\""
+      throw Refusal(.invalid, field: "attempt_id", "invalid attempt ID \(text.quoted)", hint: hint)
+    }
   }
 }
 

@@ -78,13 +78,14 @@ extension Reeve_Api_V1_GetJobSpecResponse {
   }
 
   fileprivate static func check(bytes: Int) throws {
-    guard bytes > ListLimits.pageBytesMax else { return }
-    throw Refusal(
-      .tooLarge,
-      field: "job_id",
-      "the job's description has more than \(ListLimits.pageBytesMax >> 20) MiB",
-      hint: "submit it again from its job file"
-    )
+    if bytes > ListLimits.pageBytesMax {
+      throw Refusal(
+        .tooLarge,
+        field: "job_id",
+        "the job's description has more than \(ListLimits.pageBytesMax >> 20) MiB",
+        hint: "submit it again from its job file"
+      )
+    }
   }
 }
 

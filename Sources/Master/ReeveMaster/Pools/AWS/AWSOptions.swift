@@ -67,19 +67,20 @@ struct AWSOptions: Sendable {
   /// Rejects another region or profile while the pool has machines. They would run forever, because the
   /// master no longer finds them. Credentials that are denied can be replaced.
   func checkAccount(replacing existingPool: PoolView?, at path: String) throws(Refusal) {
-    guard let existingPool, existingPool.pool.provider == "aws",
+    if let existingPool, existingPool.pool.provider == "aws",
       existingPool.ordered > 0 || !existingPool.machines.isEmpty,
       let previousOptions = try? AWSOptions(of: existingPool.pool),
       previousOptions.region != region
         || (previousOptions.profile != profile && existingPool.failure?.cause != .denied)
-    else { return }
-    let key = previousOptions.region == region ? "profile" : "region"
-    throw Refusal(
-      .conflict,
-      field: "\(path)options.\(key)",
-      "pool \(existingPool.pool.name.quoted) still has machines, so its \(key) can't change",
-      hint: "add a pool with another name, and remove this one"
-    )
+    {
+      let key = previousOptions.region == region ? "profile" : "region"
+      throw Refusal(
+        .conflict,
+        field: "\(path)options.\(key)",
+        "pool \(existingPool.pool.name.quoted) still has machines, so its \(key) can't change",
+        hint: "add a pool with another name, and remove this one"
+      )
+    }
   }
 
   private func checkCombination(_ providerOptions: ProviderOptions, of pool: MachinePool, at path: String)
@@ -118,13 +119,14 @@ struct AWSOptions: Sendable {
       let message = "setup has \(setup.utf8.count) bytes, but the limit is \(Self.setupBytesMax)"
       throw providerOptions.invalid("setup", message, use: "a command that downloads a longer script")
     }
-    guard template == nil, image == nil, setup == nil, pool.packageURL.isEmpty else { return }
-    throw Refusal(
-      .invalid,
-      field: path + "package",
-      "the pool has no package, and the default image doesn't contain Reeve",
-      hint: "give the URL of Reeve's archive as package, or your own image in the options"
-    )
+    if template == nil, image == nil, setup == nil, pool.packageURL.isEmpty {
+      throw Refusal(
+        .invalid,
+        field: path + "package",
+        "the pool has no package, and the default image doesn't contain Reeve",
+        hint: "give the URL of Reeve's archive as package, or your own image in the options"
+      )
+    }
   }
 
   private static func volumeGiB(_ providerOptions: ProviderOptions, for pool: MachinePool) throws(Refusal)
@@ -159,12 +161,13 @@ struct AWSOptions: Sendable {
           use: "a key without aws: or reeve:"
         )
       }
-      guard !(1...128).contains(key.utf16.count) || value.utf16.count > 256 else { continue }
-      throw providerOptions.invalid(
-        "tags",
-        "invalid tag \(key.quoted)",
-        use: "keys of 1 to 128 characters, and values of up to 256"
-      )
+      if !(1...128).contains(key.utf16.count) || value.utf16.count > 256 {
+        throw providerOptions.invalid(
+          "tags",
+          "invalid tag \(key.quoted)",
+          use: "keys of 1 to 128 characters, and values of up to 256"
+        )
+      }
     }
     return tags
   }
@@ -189,8 +192,9 @@ extension ProviderOptions {
           use: "a value such as \(example)"
         )
       }
-      guard words[..<i].contains(word) else { continue }
-      throw invalid(key, "\(word.quoted) is given twice in the option \(key)", use: "each value once")
+      if words[..<i].contains(word) {
+        throw invalid(key, "\(word.quoted) is given twice in the option \(key)", use: "each value once")
+      }
     }
     return words
   }

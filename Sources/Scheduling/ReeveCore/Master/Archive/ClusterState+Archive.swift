@@ -73,16 +73,17 @@ extension ClusterState {
 
   /// Rejects the repeat of a submission whose job an incomplete archive hasn't found.
   func checkIsNotLost(_ spec: JobSpec, among found: [ArchivedJob]) throws(Refusal) {
-    guard jobs.ids.job(withKey: spec.key) == nil,
+    if jobs.ids.job(withKey: spec.key) == nil,
       !found.contains(where: { $0.parts[0].job.spec.key == spec.key }),
       receipts.receipt(for: spec.receiptID) != nil
-    else { return }
-    throw Refusal(
-      .unavailable,
-      field: "archive",
-      "the leader's archive is incomplete, and lacks the finished job of this request ID",
-      hint: "try again when a healthy master leads"
-    )
+    {
+      throw Refusal(
+        .unavailable,
+        field: "archive",
+        "the leader's archive is incomplete, and lacks the finished job of this request ID",
+        hint: "try again when a healthy master leads"
+      )
+    }
   }
 
   /// Removes whole jobs, and additions of other jobs.
@@ -260,14 +261,15 @@ extension JobTable {
   /// Rejects forgetting jobs whose results other jobs reuse.
   func checkUnreused(_ heads: [JobNumber]) throws(Refusal) {
     for head in heads {
-      guard let reuser = reusers(of: head).last(where: { !heads.contains($0) }) else { continue }
-      let id = self[reuser].spec.id
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(self[head].spec.id)\" can't be forgotten, because job \"\(id)\" reuses its results",
-        hint: "delete job \(id) first"
-      )
+      if let reuser = reusers(of: head).last(where: { !heads.contains($0) }) {
+        let id = self[reuser].spec.id
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "job \"\(self[head].spec.id)\" can't be forgotten, because job \"\(id)\" reuses its results",
+          hint: "delete job \(id) first"
+        )
+      }
     }
   }
 }

@@ -123,15 +123,16 @@ extension MasterCore {
   func checkTargets(of tasks: [TaskRange]) throws(Refusal) {
     let jobs = cluster.state.jobs
     for (part, _) in jobs.taskIndices(of: tasks) {
-      guard let i = jobs[part].externalTargets.firstIndex(where: { !jobs.has($0.job) }) else { continue }
-      let id = jobs[part].spec.id
-      let target = jobs[part].spec.externalDependencies[i].job
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(id)\" can't be retried, because it depends on job \"\(target)\", which was forgotten or has expired",
-        hint: "submit it again without that dependency"
-      )
+      if let i = jobs[part].externalTargets.firstIndex(where: { !jobs.has($0.job) }) {
+        let id = jobs[part].spec.id
+        let target = jobs[part].spec.externalDependencies[i].job
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "job \"\(id)\" can't be retried, because it depends on job \"\(target)\", which was forgotten or has expired",
+          hint: "submit it again without that dependency"
+        )
+      }
     }
   }
 }

@@ -22,13 +22,14 @@ extension MissingJobs {
   ///
   /// The names in an accept pass. Its offers keep a repeat from running, and the framework can go on.
   static func checkNoAddition(among keys: [ArchiveKey], isAccept: Bool) throws(Refusal) {
-    guard keys.contains(where: { $0.isForAdditions && !(isAccept && $0.isNameOfAddition) }) else { return }
-    throw Refusal(
-      .unavailable,
-      field: "archive",
-      "the leader's archive is incomplete, so it may lack earlier tasks of the open job",
-      hint: "submit a new job; an operator can start a healthy master, or run `reeve store accept-loss`"
-    )
+    if keys.contains(where: { $0.isForAdditions && !(isAccept && $0.isNameOfAddition) }) {
+      throw Refusal(
+        .unavailable,
+        field: "archive",
+        "the leader's archive is incomplete, so it may lack earlier tasks of the open job",
+        hint: "submit a new job; an operator can start a healthy master, or run `reeve store accept-loss`"
+      )
+    }
   }
 
   private func lacksAdditions(_ head: JobNumber) -> Bool { !jobs.archivedAdditions(of: head).isEmpty }

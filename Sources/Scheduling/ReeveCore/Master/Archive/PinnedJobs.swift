@@ -106,13 +106,14 @@ struct PinnedJobs {
   }
 
   func checkUnneededForRevocation(_ heads: Set<JobNumber>) throws(Refusal) {
-    guard let (job, needed, node) = revocableJob(needing: heads) else { return }
-    throw Refusal(
-      .conflict,
-      field: "job",
-      "job \"\(state.jobs[needed].spec.id)\" can't be forgotten, because job \"\(state.jobs[job].spec.id)\" has used it, "
-        + "and must fail if the lost node \(state.registry[node].name.quoted) reports a power cut",
-      hint: "forget both jobs together, or wait until that node returns or an operator forgets it"
-    )
+    if let (job, needed, node) = revocableJob(needing: heads) {
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "job \"\(state.jobs[needed].spec.id)\" can't be forgotten, because job \"\(state.jobs[job].spec.id)\" has used it, "
+          + "and must fail if the lost node \(state.registry[node].name.quoted) reports a power cut",
+        hint: "forget both jobs together, or wait until that node returns or an operator forgets it"
+      )
+    }
   }
 }

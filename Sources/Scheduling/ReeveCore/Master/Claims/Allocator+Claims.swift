@@ -87,9 +87,10 @@ extension Allocator {
     // The tasks of an offer may reach their rack much later.
     barred.nodes.formUnion(barredNodes)
     barred.until = round.now + settings.offerExpiry
-    guard !suffice(request.nodes, for: request, cluster) else { return }
-    let claim = claims.deadline(for: request.task, on: node, ofSize: cluster.nodes.rooms[node].total)?.claim
-    throw claim.map(WaitReason.init) ?? .noRoom
+    guard suffice(request.nodes, for: request, cluster) else {
+      let claim = claims.deadline(for: request.task, on: node, ofSize: cluster.nodes.rooms[node].total)?.claim
+      throw claim.map(WaitReason.init) ?? .noRoom
+    }
   }
 
   private func timeNeed(

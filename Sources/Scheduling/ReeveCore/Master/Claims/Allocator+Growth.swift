@@ -14,12 +14,13 @@ extension Allocator {
     }
     updateClaims(on: node, cluster)
     let end = timeline(of: node, cluster).occupants.first { $0.name.task == task }?.latestEnd
-    guard claims.delaysWaitingTask(TaskNeeds(growth), on: node, until: end) else { return }
-    throw Refusal(
-      .conflict,
-      "the task requests \(growth.words) more, but its node is reserved for a waiting task",
-      hint: "try again when that task has started"
-    )
+    if claims.delaysWaitingTask(TaskNeeds(growth), on: node, until: end) {
+      throw Refusal(
+        .conflict,
+        "the task requests \(growth.words) more, but its node is reserved for a waiting task",
+        hint: "try again when that task has started"
+      )
+    }
   }
 
   /// Tells racks which memory the first waiting task of each node counts on.

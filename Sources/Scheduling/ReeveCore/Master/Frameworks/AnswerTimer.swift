@@ -18,13 +18,14 @@ struct AnswerTimer: Sendable {
   private var missedTime = TimeSpan.zero
 
   static func check(_ declared: TimeSpan, limit: TimeSpan) throws(Refusal) {
-    guard declared != .zero, declared < Limits.answerTime.lowerBound || declared > limit else { return }
-    throw Refusal(
-      .invalid,
-      field: "answer_time",
-      "the time to answer \(Quantity.text(declared)) is out of range",
-      hint: "use 1s to \(Quantity.text(limit)), or ask an operator to raise --max-answer-time"
-    )
+    if declared != .zero, declared < Limits.answerTime.lowerBound || declared > limit {
+      throw Refusal(
+        .invalid,
+        field: "answer_time",
+        "the time to answer \(Quantity.text(declared)) is out of range",
+        hint: "use 1s to \(Quantity.text(limit)), or ask an operator to raise --max-answer-time"
+      )
+    }
   }
 
   /// Applies the time of a subscription, which also counts as a late answer. Zero: it has none.

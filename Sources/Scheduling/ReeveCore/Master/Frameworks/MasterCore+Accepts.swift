@@ -143,13 +143,14 @@ extension MasterCore {
       for shape in otherShapes {
         other.placement.units = []
         unset.apply(cluster.shapes[shape], to: &other)
-        guard other != first else { continue }
-        throw Refusal(
-          .invalid,
-          field: "offers",
-          "a task defaults to the size of its slice, but the offers have different sizes",
-          hint: "accept offers of one size at a time, or set the size of each task"
-        )
+        guard other == first else {
+          throw Refusal(
+            .invalid,
+            field: "offers",
+            "a task defaults to the size of its slice, but the offers have different sizes",
+            hint: "accept offers of one size at a time, or set the size of each task"
+          )
+        }
       }
     }
     for i in defaults.indices { defaults[i].apply(cluster.shapes[rows[0].shape], to: &spec.templates[i]) }

@@ -17,16 +17,17 @@ extension FrameworkSessions {
   func checkRoleLimit(of job: JobNumber, adding growth: ResourceSet, kept: ResourceSet, in cluster: Cluster)
     throws(Refusal)
   {
-    guard !roleAllows(growth + kept, of: job, in: cluster) else { return }
-    let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: job))
-    let used = limitedUse(ofRole: role.name, in: cluster)
-    let waiting = kept == .zero ? "" : "keeps \(role.limit.words(of: kept)) for a waiting task, "
-    throw Refusal(
-      .denied,
-      "role \(role.name.quoted) is limited to \(role.limit.words), uses \(role.limit.words(of: used)), "
-        + "\(waiting)and requests \(role.limit.words(of: growth)) more",
-      hint:
-        "wait for tasks to end, or ask an operator to run `reeve roles set \(role.name.shellWord) --limit`"
-    )
+    guard roleAllows(growth + kept, of: job, in: cluster) else {
+      let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: job))
+      let used = limitedUse(ofRole: role.name, in: cluster)
+      let waiting = kept == .zero ? "" : "keeps \(role.limit.words(of: kept)) for a waiting task, "
+      throw Refusal(
+        .denied,
+        "role \(role.name.quoted) is limited to \(role.limit.words), uses \(role.limit.words(of: used)), "
+          + "\(waiting)and requests \(role.limit.words(of: growth)) more",
+        hint:
+          "wait for tasks to end, or ask an operator to run `reeve roles set \(role.name.shellWord) --limit`"
+      )
+    }
   }
 }

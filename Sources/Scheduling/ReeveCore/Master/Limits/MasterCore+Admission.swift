@@ -40,15 +40,16 @@ extension MasterCore {
     for i in request.templates.indices { try check(request.templates[i], against: limits, of: user) }
     if request.growth != .zero, let number, let quota = limits.resources {
       let used = allocator.limitedUse(of: number, cluster, frameworks)
-      guard quota.count(of: ResourceSet(request.growth), usage: used) == 0 else { return }
-      throw Refusal(
-        limit: "limit",
-        of: user,
-        field: "",
-        "is limited to \(quota.words), uses \(quota.words(of: used)), "
-          + "and requests \(quota.words(of: ResourceSet(request.growth))) more",
-        advice: "wait for tasks to end"
-      )
+      if quota.count(of: ResourceSet(request.growth), usage: used) == 0 {
+        throw Refusal(
+          limit: "limit",
+          of: user,
+          field: "",
+          "is limited to \(quota.words), uses \(quota.words(of: used)), "
+            + "and requests \(quota.words(of: ResourceSet(request.growth))) more",
+          advice: "wait for tasks to end"
+        )
+      }
     }
   }
 
@@ -101,15 +102,16 @@ extension MasterCore {
     if template.placement.isExclusive {
       amounts.standard = amounts.standard.maximum(cluster.largestNodeSize * template.nodes)
     }
-    guard quota.count(of: amounts, usage: .zero) == 0 else { return }
-    let subject = template.placement.isExclusive ? "an exclusive task counts as" : "one task requests"
-    throw Refusal(
-      limit: "limit",
-      of: user,
-      field: "tasks",
-      "is limited to \(quota.words), but \(subject) \(quota.words(of: amounts))",
-      advice: "request less"
-    )
+    if quota.count(of: amounts, usage: .zero) == 0 {
+      let subject = template.placement.isExclusive ? "an exclusive task counts as" : "one task requests"
+      throw Refusal(
+        limit: "limit",
+        of: user,
+        field: "tasks",
+        "is limited to \(quota.words), but \(subject) \(quota.words(of: amounts))",
+        advice: "request less"
+      )
+    }
   }
 
   /// Admits a job, an addition, or with `role` the tasks of an accept. These start at once.
@@ -141,15 +143,16 @@ extension MasterCore {
         hint: "keep the role \(table[known].info.role.quoted) until they have ended"
       )
     }
-    guard known == nil, cluster.state.limits[info.user].isOrdinary,
+    if known == nil, cluster.state.limits[info.user].isOrdinary,
       table.live.count(where: { table[$0].info.user == info.user }) >= Self.frameworksPerUserMax
-    else { return }
-    throw Refusal(
-      .denied,
-      field: "framework",
-      "user \(info.user.quoted) has reached the limit of \(Self.frameworksPerUserMax) frameworks",
-      hint: "end some with `reeve frameworks remove`"
-    )
+    {
+      throw Refusal(
+        .denied,
+        field: "framework",
+        "user \(info.user.quoted) has reached the limit of \(Self.frameworksPerUserMax) frameworks",
+        hint: "end some with `reeve frameworks remove`"
+      )
+    }
   }
 
   /// Admits a retry or a resize for each owner.
@@ -211,15 +214,16 @@ extension MasterCore {
     if case .resize(let change) = command, owned.taskCount > 1 {
       try admit(AddedWork(growth: addedResources(of: owned, by: change)), of: user)
     }
-    guard command == .release, cluster.state.limits[user].isOrdinary,
+    if command == .release, cluster.state.limits[user].isOrdinary,
       let held = cluster.state.limits.heldTasks(among: runs(owned, where: { _, isHeld in isHeld })).first
-    else { return }
-    throw Refusal(
-      .denied,
-      field: "job",
-      "an operator holds task \(cluster.state.fullName(of: held.first))",
-      hint: "ask an operator to release it"
-    )
+    {
+      throw Refusal(
+        .denied,
+        field: "job",
+        "an operator holds task \(cluster.state.fullName(of: held.first))",
+        hint: "ask an operator to release it"
+      )
+    }
   }
 
   /// The resources that a change adds to running tasks.

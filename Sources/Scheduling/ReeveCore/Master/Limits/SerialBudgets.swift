@@ -14,14 +14,13 @@ struct SerialBudgets: Sendable {
   mutating func charge(_ spec: JobSpec, at now: Instant) throws(Refusal) {
     let count = (spec.addition.isEmpty ? 1 : 0) + (spec.numbersTasks ? spec.count : 0)
     let cost = TimeSpan.microseconds(86_400_000_000 / Self.countPerDay * Int64(count))
-    guard let wait = rates[spec.user, default: RateLimit(burst: Self.burst)].admit(cost, at: now) else {
-      return
+    if let wait = rates[spec.user, default: RateLimit(burst: Self.burst)].admit(cost, at: now) {
+      throw Refusal(
+        .denied,
+        field: "tasks",
+        "user \(spec.user.quoted) has taken more than \(Amounts.count(Int(Self.countPerDay))) job numbers a day",
+        hint: "try again in \(Amounts.span(wait)), or submit arrays without Slurm's commands and directives"
+      )
     }
-    throw Refusal(
-      .denied,
-      field: "tasks",
-      "user \(spec.user.quoted) has taken more than \(Amounts.count(Int(Self.countPerDay))) job numbers a day",
-      hint: "try again in \(Amounts.span(wait)), or submit arrays without Slurm's commands and directives"
-    )
   }
 }

@@ -23,12 +23,13 @@ extension ClusterState {
           throw refusal(of: head, because: "too many tasks may have read files that have changed")
         }
         for file in files where jobs[jobs.job(of: file.task)].head != head {
-          guard let since = outputs.lineage(of: file.task)?.since, since >= end else { continue }
-          throw refusal(
-            of: head,
-            because: "\(fullName(of: task)) has read \(file.value.path.quoted) before the results of "
-              + "\(fullName(of: file.task)) changed"
-          )
+          if let since = outputs.lineage(of: file.task)?.since, since >= end {
+            throw refusal(
+              of: head,
+              because: "\(fullName(of: task)) has read \(file.value.path.quoted) before the results of "
+                + "\(fullName(of: file.task)) changed"
+            )
+          }
         }
       }
     }

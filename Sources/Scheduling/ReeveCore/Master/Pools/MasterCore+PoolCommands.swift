@@ -62,16 +62,17 @@ extension MasterCore {
     }
     for (i, pool) in pools.enumerated() {
       // Another provider might not know the machines, which would then run forever. A broken one can be replaced.
-      guard let oldProvider = table[pool.name]?.pool.provider, oldProvider != pool.provider,
+      if let oldProvider = table[pool.name]?.pool.provider, oldProvider != pool.provider,
         table.size(of: pool.name) > 0,
         membership.scaler.providers[pool.name]?.listFailure == nil
-      else { continue }
-      throw Refusal(
-        .conflict,
-        field: "pools[\(i)].provider",
-        "pool \(pool.name.quoted) still has machines of the provider \(oldProvider.quoted)",
-        hint: "add a pool with another name, and remove this one"
-      )
+      {
+        throw Refusal(
+          .conflict,
+          field: "pools[\(i)].provider",
+          "pool \(pool.name.quoted) still has machines of the provider \(oldProvider.quoted)",
+          hint: "add a pool with another name, and remove this one"
+        )
+      }
     }
   }
 }

@@ -31,14 +31,15 @@ extension MasterCore {
     }
     let boundNodes = cluster.state.nodesBoundToRack
     for (i, node) in nodes.enumerated() where cluster.state.registry[node].rack != rack {
-      guard let task = boundNodes[node] else { continue }
-      throw Refusal(
-        .conflict,
-        field: "nodes[\(i)]",
-        "node \(cluster.state.registry[node].name.quoted) runs task \(cluster.state.fullName(of: task)), "
-          + "which must stay in one rack",
-        hint: "drain the node, and move it when the task has ended"
-      )
+      if let task = boundNodes[node] {
+        throw Refusal(
+          .conflict,
+          field: "nodes[\(i)]",
+          "node \(cluster.state.registry[node].name.quoted) runs task \(cluster.state.fullName(of: task)), "
+            + "which must stay in one rack",
+          hint: "drain the node, and move it when the task has ended"
+        )
+      }
     }
     for node in nodes where !cluster.state.registry[node].isKept {
       commit(.nodeKept(node, true), into: &effects)

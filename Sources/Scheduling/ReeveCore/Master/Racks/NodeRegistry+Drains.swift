@@ -75,13 +75,14 @@ extension NodeRegistry {
 
   private static func check(start: WallTime, at now: WallTime) throws(Refusal) {
     let wait = start.microseconds - now.microseconds
-    guard wait <= 0 || wait > Limits.timeLimit.microseconds else { return }
-    throw Refusal(
-      .invalid,
-      field: "start_time",
-      "the window starts \(Amounts.span(.microseconds(abs(wait)))) in the \(wait > 0 ? "future" : "past")",
-      hint: "use a time within the next 3650d, such as now+1m"
-    )
+    if wait <= 0 || wait > Limits.timeLimit.microseconds {
+      throw Refusal(
+        .invalid,
+        field: "start_time",
+        "the window starts \(Amounts.span(.microseconds(abs(wait)))) in the \(wait > 0 ? "future" : "past")",
+        hint: "use a time within the next 3650d, such as now+1m"
+      )
+    }
   }
 
   /// Begins and ends the windows of a node. A drain for another reason stays as it is.

@@ -11,14 +11,15 @@ extension Cluster {
         (template.hasTerminal, "has a terminal"),
         (!template.mayRunAgain, "was submitted with --no-requeue or --on-node-loss fail"),
       ]
-      guard let obstacle = obstacles.first(where: { $0.0 }) else { continue }
-      let name = state.fullName(of: state.jobs[job].task(taskIndices.lowerBound))
-      throw Refusal(
-        .conflict,
-        field: "task",
-        "task \(name) \(obstacle.1), so it can't be requeued",
-        hint: "cancel it, and submit it again"
-      )
+      if let obstacle = obstacles.first(where: { $0.0 }) {
+        let name = state.fullName(of: state.jobs[job].task(taskIndices.lowerBound))
+        throw Refusal(
+          .conflict,
+          field: "task",
+          "task \(name) \(obstacle.1), so it can't be requeued",
+          hint: "cancel it, and submit it again"
+        )
+      }
     }
     return ClusterState.rows(of: selected, in: state.active)
       .filter { $0.value.killReason == .none || $0.value.killReason == .requeued }.map { $0.task }
@@ -44,12 +45,13 @@ extension Cluster {
         hint: "cancel or requeue it instead"
       )
     }
-    guard !isUp(node) else { return }
-    throw Refusal(
-      .unavailable,
-      "node \(state.registry[node].name.quoted) of task \(state.fullName(of: task)) is out of reach",
-      hint: "send the signal again when `reeve nodes` shows the node as up"
-    )
+    guard isUp(node) else {
+      throw Refusal(
+        .unavailable,
+        "node \(state.registry[node].name.quoted) of task \(state.fullName(of: task)) is out of reach",
+        hint: "send the signal again when `reeve nodes` shows the node as up"
+      )
+    }
   }
 
   private func isPod(_ task: TaskNumber, on node: NodeNumber) -> Bool {

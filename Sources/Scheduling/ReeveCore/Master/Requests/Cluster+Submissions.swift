@@ -79,11 +79,9 @@ extension Cluster {
 
   /// Lets the client repeat its call if no rack has reported to a new leader yet.
   private func checkNodesAreKnown(field: String) throws(Refusal) {
-    guard state.registry.populations.contains(where: { $0 > 0 }), racks.rows.allSatisfy(\.nodes.isEmpty)
-    else {
-      return
+    if state.registry.populations.contains(where: { $0 > 0 }), racks.rows.allSatisfy(\.nodes.isEmpty) {
+      throw Refusal(.unavailable, field: field, "the master doesn't know its nodes yet", hint: "try again")
     }
-    throw Refusal(.unavailable, field: field, "the master doesn't know its nodes yet", hint: "try again")
   }
 
   private var partitionNames: Set<String> {

@@ -25,16 +25,17 @@ extension ClusterState {
   ///
   /// This also applies to operators, because all tasks of a job run as one user.
   func checkOwner(of spec: JobSpec) throws(Refusal) {
-    guard !spec.addition.isEmpty, !spec.user.isEmpty,
+    if !spec.addition.isEmpty, !spec.user.isEmpty,
       let job = jobs[spec.id, of: spec.user] ?? jobs[spec.id],
       jobs[job].spec.user != spec.user
-    else { return }
-    throw Refusal(
-      .denied,
-      field: "id",
-      "job \(spec.id.text.quoted) belongs to \(jobs[job].spec.user.quoted), and you are \(spec.user.quoted)",
-      hint: "add tasks to a job of your own"
-    )
+    {
+      throw Refusal(
+        .denied,
+        field: "id",
+        "job \(spec.id.text.quoted) belongs to \(jobs[job].spec.user.quoted), and you are \(spec.user.quoted)",
+        hint: "add tasks to a job of your own"
+      )
+    }
   }
 
   /// Finds an input that is data of another user's job. `nil`: the job has none.

@@ -150,29 +150,30 @@ extension MasterCore {
 
   /// Rejects the ID of a framework that runs as another job. The command would reach only the ended job with that ID.
   private func checkCancel(_ selector: TaskSelector) throws(Refusal) {
-    guard let framework = cluster.state.frameworks[JobID(selector.job)],
+    if let framework = cluster.state.frameworks[JobID(selector.job)],
       !cluster.state.frameworks[framework].isRemoved,
       jobID(of: framework) != JobID(selector.job).plain
-    else { return }
-    let job = jobID(of: framework)
-    throw Refusal(
-      .conflict,
-      field: "job",
-      "job \(selector.job.quoted) has ended, and the framework with this ID now runs as job \(job)",
-      hint: "cancel job \(job) instead"
-    )
+    {
+      let job = jobID(of: framework)
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "job \(selector.job.quoted) has ended, and the framework with this ID now runs as job \(job)",
+        hint: "cancel job \(job) instead"
+      )
+    }
   }
 
   /// Rejects the retry of a framework's job. The framework has received the results, and resubmits tasks
   /// itself.
   private func checkRetry(_ selector: TaskSelector) throws(Refusal) {
-    guard let head = cluster.state.jobs[JobID(selector.job)], cluster.state.jobs[head].framework != .batch
-    else { return }
-    throw Refusal(
-      .conflict,
-      field: "job",
-      "job \"\(selector.job)\" belongs to a framework, so only the framework can retry its tasks"
-    )
+    if let head = cluster.state.jobs[JobID(selector.job)], cluster.state.jobs[head].framework != .batch {
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "job \"\(selector.job)\" belongs to a framework, so only the framework can retry its tasks"
+      )
+    }
   }
 
   func isOfQueue(_ run: TaskRange) -> Bool {

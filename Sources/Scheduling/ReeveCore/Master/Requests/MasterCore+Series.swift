@@ -76,13 +76,14 @@ extension MasterCore {
     for (number, _) in cluster.state.jobs.taskIndices(of: series) {
       // Such a task is alone in its job.
       let job = cluster.state.jobs[number]
-      guard cluster.state.templates[job.template(at: 0).index].hasTerminal else { continue }
-      throw Refusal(
-        .conflict,
-        field: "task",
-        "job \(job.spec.id) had a terminal, so it can't be retried",
-        hint: "start it again with `reeve run --pty`"
-      )
+      if cluster.state.templates[job.template(at: 0).index].hasTerminal {
+        throw Refusal(
+          .conflict,
+          field: "task",
+          "job \(job.spec.id) had a terminal, so it can't be retried",
+          hint: "start it again with `reeve run --pty`"
+        )
+      }
     }
   }
 

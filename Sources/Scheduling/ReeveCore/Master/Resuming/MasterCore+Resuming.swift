@@ -29,15 +29,16 @@ extension MasterCore {
   /// Rejects a retry that could replace results of another job.
   func checkNotReused(_ runs: [TaskRange]) throws(Refusal) {
     for (job, _) in cluster.state.jobs.taskIndices(of: runs) {
-      guard let reuser = cluster.state.jobs.reusers(of: job).last else { continue }
-      let id = cluster.state.jobs[job].spec.id
-      let newID = cluster.state.jobs[reuser].spec.id
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(id)\" can't be retried, because job \"\(newID)\" reuses its results",
-        hint: "retry job \(newID), or submit the job again with --resume \(id)"
-      )
+      if let reuser = cluster.state.jobs.reusers(of: job).last {
+        let id = cluster.state.jobs[job].spec.id
+        let newID = cluster.state.jobs[reuser].spec.id
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "job \"\(id)\" can't be retried, because job \"\(newID)\" reuses its results",
+          hint: "retry job \(newID), or submit the job again with --resume \(id)"
+        )
+      }
     }
   }
 

@@ -41,18 +41,20 @@ extension ClusterState {
     for head in heads.sorted() where jobs.isOver(head) {
       guard let key = schedule(of: jobs[head].spec) else { continue }
       try checkIsIdle(key, field: "job")
-      guard let other = reopened.updateValue(head, forKey: key) else { continue }
-      let problem =
-        "jobs \(jobs[other].serial) and \(jobs[head].serial) would overlap as runs of schedule \(key.name.quoted)"
-      throw Refusal(.conflict, field: "job", problem, hint: "retry one after the other")
+      if let other = reopened.updateValue(head, forKey: key) {
+        let problem =
+          "jobs \(jobs[other].serial) and \(jobs[head].serial) would overlap as runs of schedule \(key.name.quoted)"
+        throw Refusal(.conflict, field: "job", problem, hint: "retry one after the other")
+      }
     }
   }
 
   private func checkIsIdle(_ key: JobSchedule.Key, field: String) throws(Refusal) {
-    guard let run = unfinishedRuns(of: key).first else { return }
-    let problem =
-      "runs of schedule \(key.name.quoted) can't overlap, and job \(jobs[run].serial) hasn't ended"
-    throw Refusal(.conflict, field: field, problem, hint: hint(toEnd: run))
+    if let run = unfinishedRuns(of: key).first {
+      let problem =
+        "runs of schedule \(key.name.quoted) can't overlap, and job \(jobs[run].serial) hasn't ended"
+      throw Refusal(.conflict, field: field, problem, hint: hint(toEnd: run))
+    }
   }
 
   private func schedule(of spec: JobSpec) -> JobSchedule.Key? {

@@ -72,9 +72,10 @@ extension ClusterState {
 
   /// Rejects a command of an ordinary owner that would undo the pause of an operator.
   func checkMayRun(_ schedule: JobSchedule, by user: String) throws(Refusal) {
-    guard schedule.isPausedByOperator, user == schedule.job.user, limits[user].isOrdinary else { return }
-    let problem = "an operator has paused schedule \(schedule.name.quoted)"
-    throw Refusal(.denied, field: "name", problem, hint: "ask an operator to resume it")
+    if schedule.isPausedByOperator, user == schedule.job.user, limits[user].isOrdinary {
+      let problem = "an operator has paused schedule \(schedule.name.quoted)"
+      throw Refusal(.denied, field: "name", problem, hint: "ask an operator to resume it")
+    }
   }
 
   /// The job of a run, after the checks that precede those of the core for other submissions.

@@ -84,13 +84,14 @@ extension ClusterState {
     let placed =
       active.compactMap { $0.value.hasStarted || change.nodes != nil ? $0.key : nil }
       + retryStates.compactMap { $0.value.missing != nil && state(of: $0.key) == .queued ? $0.key : nil }
-    guard let task = placed.filter(tasks.distinct.hasTask).min() else { return }
-    throw Refusal(
-      .conflict,
-      field: "task",
-      "task \(fullName(of: task)) may be running, so it keeps its GPUs, nodes and constraints",
-      hint: "name a waiting task, or cancel it and use `reeve retry --cancelled` with the same options"
-    )
+    if let task = placed.filter(tasks.distinct.hasTask).min() {
+      throw Refusal(
+        .conflict,
+        field: "task",
+        "task \(fullName(of: task)) may be running, so it keeps its GPUs, nodes and constraints",
+        hint: "name a waiting task, or cancel it and use `reeve retry --cancelled` with the same options"
+      )
+    }
   }
 
   mutating func resize(_ runs: [TaskRange], by change: ResourceChange) {

@@ -21,12 +21,13 @@ extension ClusterState {
 
   /// Rejects pools in a cluster of virtual nodes, because their machines couldn't join.
   func checkPoolsAreAllowed() throws(Refusal) {
-    guard isVirtual == true else { return }
-    throw Refusal(
-      .conflict,
-      field: "pools",
-      "a cluster for virtual nodes can't have pools",
-      hint: "start a separate cluster for real nodes, with another --data directory"
-    )
+    if isVirtual == true {
+      throw Refusal(
+        .conflict,
+        field: "pools",
+        "a cluster for virtual nodes can't have pools",
+        hint: "start a separate cluster for real nodes, with another --data directory"
+      )
+    }
   }
 }

@@ -359,8 +359,9 @@ package struct Restoration: Sendable {
   private func checkBlocked(_ job: Job, _ state: ClusterState) throws(SnapshotFlaw) {
     for entry in 0..<job.spec.entryCount {
       let ready = state.readyTasks(in: job.layout.indices(ofEntry: entry), of: job.number, .blocked)
-      guard let taskIndex = ready.first?.lowerBound else { continue }
-      throw SnapshotFlaw("task \(job.task(taskIndex)) is blocked without a dependency")
+      if let taskIndex = ready.first?.lowerBound {
+        throw SnapshotFlaw("task \(job.task(taskIndex)) is blocked without a dependency")
+      }
     }
   }
 }
