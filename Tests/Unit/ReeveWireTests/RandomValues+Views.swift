@@ -16,7 +16,7 @@ extension RandomValues {
       record: window().record,
       isMaintenance: bool()
     )
-    drain.culprit = word()
+    drain.blamedUser = word()
     return drain
   }
 

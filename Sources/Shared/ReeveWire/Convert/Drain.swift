@@ -6,7 +6,7 @@ extension Reeve_V1_Drain {
     endsMicros = drain.endsAt?.microseconds ?? 0
     record = Reeve_V1_DrainRecord(drain.record)
     maintenance = drain.isMaintenance
-    culprit = drain.culprit
+    culprit = drain.blamedUser
   }
 }
 
@@ -15,7 +15,7 @@ extension Drain {
     self.init(endsAt: wire.endsMicros == 0 ? nil : try WallTime("ends_micros", wire: wire.endsMicros))
     record = try DrainRecord(wire: wire.record)
     isMaintenance = wire.maintenance
-    culprit = wire.culprit
+    blamedUser = wire.culprit
   }
 }
 

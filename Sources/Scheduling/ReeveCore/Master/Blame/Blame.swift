@@ -67,9 +67,9 @@ struct Blame: Sendable {
     notedFailures[node.number] = node.failedTasks.last
     // A single failure among those of an attacker must not get its user barred.
     let users = node.failedTasks.reversed().compactMap(state.jobs.number(of:)).map(state.owner(of:))
-    let culprit = users.max { a, b in users.count { $0 == a } < users.count { $0 == b } }
-    guard let task = node.failedTasks.last, let culprit else { return }
-    let bar = NodeBar(node: node.number, user: culprit, cause: .failures, reason: node.trialReason)
+    let blamedUser = users.max { a, b in users.count { $0 == a } < users.count { $0 == b } }
+    guard let task = node.failedTasks.last, let blamedUser else { return }
+    let bar = NodeBar(node: node.number, user: blamedUser, cause: .failures, reason: node.trialReason)
     exclusions[node.number] = Fault(bar: bar, task: task)
   }
 
@@ -98,11 +98,11 @@ struct Blame: Sendable {
       let others = state.limits.bars.bars(on: bar.node).filter { $0.user != bar.user }
       verdict.excusesNode = !others.contains { $0.cause == .failures }
     case .prolog, .epilog:
-      let drainedCount = state.registry.drains.count { $0.key != bar.node && $0.value.culprit == bar.user }
+      let drainedCount = state.registry.drains.count { $0.key != bar.node && $0.value.blamedUser == bar.user }
       verdict.excusesNode = !bar.user.isEmpty && drainedCount >= drainsPerUser
       if !verdict.excusesNode {
         verdict.drain = Drain(record: DrainRecord(reason: bar.reason, author: Drain.agentAuthor, time: now))
-        verdict.drain?.culprit = bar.user
+        verdict.drain?.blamedUser = bar.user
       }
       verdict.hold = hold(after: bar, in: state)
     }

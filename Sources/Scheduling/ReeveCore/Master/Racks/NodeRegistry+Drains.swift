@@ -27,7 +27,7 @@ extension NodeRegistry {
       drain.endsAt = drain.endsAt ?? former.endsAt
       if ["", former.record.reason].contains(drain.record.reason) {
         drain.record = former.record
-        drain.culprit = former.culprit
+        drain.blamedUser = former.blamedUser
       }
     }
     return drains[node] == drain ? [] : [.nodeDrained(node, drain)]
