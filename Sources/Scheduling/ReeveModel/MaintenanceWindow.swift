@@ -26,7 +26,12 @@ package enum WindowChange: Hashable, Sendable {
     try DrainRecord.validate(reason: reason)
     if duration < .seconds(1) || duration > Limits.timeLimit {
       let message = "a window of \(Quantity.text(duration)) is out of range"
-      throw Refusal(.invalid, field: "duration", message, hint: "use 1s to 3650d")
+      throw Refusal(
+        .invalid,
+        field: "duration",
+        message,
+        hint: "use 1s to \(Quantity.text(Limits.timeLimit))"
+      )
     }
   }
 }

@@ -23,7 +23,8 @@ struct RetentionOptions: ParsableArguments {
   func validate() throws {
     for case (let option, let time?) in [("--keep-finished", keptFor), ("--keep-history", keepHistory)]
     where !Limits.fileRetention.contains(time) {
-      throw UsageError.outOfRange(option, Quantity.text(time), use: "1s to 3650d, such as 30d")
+      let longest = Quantity.text(Limits.fileRetention.upperBound)
+      throw UsageError.outOfRange(option, Quantity.text(time), use: "1s to \(longest), such as 30d")
     }
     if time > historyTime {
       throw UsageError.outOfRange(

@@ -46,7 +46,12 @@ package struct CredentialRecord: Hashable, Sendable {
   /// Checks the time for which a new token or invitation is valid.
   package static func validate(lifetime: TimeSpan, field: String) throws(Refusal) {
     if lifetime < .seconds(1) || lifetime > Limits.timeLimit {
-      throw Refusal(.invalid, field: field, "the time is out of range", hint: "use 1s to 3650d")
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the time is out of range",
+        hint: "use 1s to \(Quantity.text(Limits.timeLimit))"
+      )
     }
   }
 

@@ -149,7 +149,7 @@ extension MachinePool {
         .invalid,
         field: field,
         "the time \(Quantity.text(span)) is out of range",
-        hint: "use \(Quantity.text(shortest)) to 3650d"
+        hint: "use \(Quantity.text(shortest)) to \(Quantity.text(Limits.timeLimit))"
       )
     }
   }

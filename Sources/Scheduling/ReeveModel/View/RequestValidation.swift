@@ -132,7 +132,12 @@ extension OperatorCommand {
         try DrainRecord.validate(reason: reason)
         try Self.validate(nodes)
         guard (span ?? .zero) >= .zero, (span ?? .zero) <= Limits.timeLimit else {
-          throw Refusal(.invalid, field: "within", "the deadline is out of range", hint: "use 0s to 3650d")
+          throw Refusal(
+            .invalid,
+            field: "within",
+            "the deadline is out of range",
+            hint: "use 0s to \(Quantity.text(Limits.timeLimit))"
+          )
         }
       }
       if case .resume(let nodes) = self { try Self.validate(nodes) }

@@ -80,7 +80,7 @@ extension NodeRegistry {
         .invalid,
         field: "start_time",
         "the window starts \(Amounts.span(.microseconds(abs(wait)))) in the \(wait > 0 ? "future" : "past")",
-        hint: "use a time within the next 3650d, such as now+1m"
+        hint: "use a time within the next \(Quantity.text(Limits.timeLimit)), such as now+1m"
       )
     }
   }
