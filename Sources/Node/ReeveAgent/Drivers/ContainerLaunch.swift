@@ -28,7 +28,8 @@ struct ContainerLaunch {
     guard let program = drivers.caller.program(imageUse.driver) else {
       preconditionFailure("unknown driver \(imageUse.driver)")
     }
-    guard spawn.template.secrets.isEmpty || imageUse.driver != "kubernetes" else {
+    // The master rejects this only if the task names the driver.
+    if imageUse.driver == "kubernetes", !spawn.template.secrets.isEmpty {
       let problem = "a pod can't get secrets, because other users can read its variables"
       throw Refusal(.invalid, problem, hint: "choose another driver with --driver")
     }

@@ -19,6 +19,11 @@ extension OptionConflict {
       "\"apartBy\" is set to \"rack\", but \"apart\" is missing",
       hint: "name the group of tasks to keep apart with \"apart\", such as web"
     ) { $0.placement.antiAffinityDomain == .rack && $0.placement.antiAffinity.isEmpty },
+    OptionConflict(
+      "secrets",
+      "a pod can't get secrets, because other users can read its variables",
+      hint: "use another driver"
+    ) { $0.isPod && !$0.secrets.isEmpty },
     terminal("retries", "retries") { $0.retry.limit > 0 },
     terminal("checkpoint", "a checkpoint") { $0.checkpoint != nil },
     terminal("perNode", "ranks") { $0.ranksPerNode != nil },

@@ -50,6 +50,7 @@ import Testing
     "exitCodes": { $0.task.retry.exitCodes = [0] },
     "reasons": { $0.task.retry.reasons = FailureReason.allCases.filter(\.mayBeRetried) },
     "warning": { $0.task.warning = TimeWarning(signal: 10, before: .seconds(5)) },
+    "secrets": { $0.task.secrets = ["KEY"] },
     "inputs": { $0.task.inputs = ["job:file"] },
     "outputs": { $0.task.outputs = ["file"] },
     "checkpoint": { $0.task.checkpoint = CheckpointRule(directory: "state", interval: .seconds(90)) },
@@ -73,7 +74,7 @@ import Testing
     let values: [Any] = [TaskTemplate(), RetryRule(), PlacementRequest(), OptionContext()]
     let fields = Set(values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) })
     let unrelated = [
-      "command", "environment", "secrets", "inheritedEnvironment", "umask", "directory", "labels", "retry",
+      "command", "environment", "inheritedEnvironment", "umask", "directory", "labels", "retry",
       "placement",
       "policyName", "submitted",
     ]
@@ -98,7 +99,7 @@ import Testing
       "checkpoint rejects hasTerminal", "hasTerminal rejects limit", "hasTerminal rejects outputFiles",
       "hasTerminal rejects ranksPerNode", "hasTerminal rejects standardInput", "antiAffinity rejects nodes",
       "container=offline rejects nodes", "container=pod rejects nodes", "memoryMax rejects nodes",
-      "nodes rejects onNodeLoss=wait", "checkpoint warns timeLimit",
+      "nodes rejects onNodeLoss=wait", "container=pod rejects secrets", "checkpoint warns timeLimit",
       "container=pod warns warning", "checkpoint warns container=pod", "nodes warns rule=spread",
       "inputs warns rule=pack", "inputs warns rule=spread", "looksAtPriorities warns priority",
       "priority warns priorityMax", "deadline warns looksAtDeadlines", "beginTime warns deadline",
