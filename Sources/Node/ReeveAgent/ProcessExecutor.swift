@@ -272,7 +272,7 @@ final class ProcessExecutor: Executor {
     var placeholders = spawn.placeholders
     placeholders.node = options.membership.node
     let directory = template.directory.map(placeholders.expand)
-    let directoryOnNode = directory.map { template.container?.pathOnNode(of: $0) ?? $0 }
+    let directoryOnNode = directory.map { template.container?.mounts.pathOnNode(of: $0) ?? $0 }
     var files = template.outputFiles.map(placeholders.expand)
     // A restarted script for Slurm keeps its earlier output, unless it has chosen a mode.
     let isRestarted = spawn.outputs.contains { $0.name == SlurmVariable.restartCount.rawValue }

@@ -70,7 +70,7 @@ struct ContainerLaunch {
       + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
     request.arguments =
       [drivers.caller.builtIn, "--prepare"] + program.command + ["run", container.image] + request.arguments
-    request.directory = container.pathOnNode(of: request.directory)
+    request.directory = container.mounts.pathOnNode(of: request.directory)
     request.rights.isForFiles = program.usesEngine
     // The container has its own /tmp, and the engine's socket may be in that of the node.
     if program.usesEngine {
@@ -87,7 +87,7 @@ struct ContainerLaunch {
     let files = [request.outputFiles.stdout, request.outputFiles.stderr]
     return !container.image.isEmpty && !request.directory.isEmpty
       && (spawn.template.namesDirectory || request.arguments.isEmpty)
-      && container.mount(containing: request.directory) == nil
+      && container.mounts.mount(containing: request.directory) == nil
       && files.allSatisfy { $0?.hasPrefix("/") ?? true }
   }
 
@@ -95,13 +95,12 @@ struct ContainerLaunch {
   private func privateDirectory(_ name: String, onNode value: String, with mounts: [ContainerMount])
     -> String?
   {
-    let inContainer = ContainerSpec(mounts: mounts)
     switch name {
     case "HOME":
-      let mount = inContainer.mount(containing: value)
+      let mount = mounts.mount(containing: value)
       return mount?.isReadOnly == false && mount?.source == mount?.target ? value : "\(temporary)/home"
     case "TMPDIR":
-      let isAtUsualPath = !container.image.isEmpty && inContainer.pathOnNode(of: "/tmp") == "\(temporary)/tmp"
+      let isAtUsualPath = !container.image.isEmpty && mounts.pathOnNode(of: "/tmp") == "\(temporary)/tmp"
       return isAtUsualPath ? "/tmp" : "\(temporary)/tmp"
     default: return nil
     }
@@ -178,16 +177,18 @@ struct ContainerLaunch {
     }
     added += stepMounts
     var writable = [ContainerMount(source: sandbox), ContainerMount(source: temporary)]
-    if directory != sandbox, !directory.pathParts.isEmpty, container.mount(containing: directory) == nil {
+    if directory != sandbox, !directory.pathParts.isEmpty,
+      container.mounts.mount(containing: directory) == nil
+    {
       writable.append(ContainerMount(source: directory))
     }
-    let ofTask = ContainerSpec(mounts: added.overridden(by: writable).overridden(by: container.mounts))
+    let needed = added.overridden(by: writable).overridden(by: container.mounts)
     // `reeve-driver --prepare` creates these sources.
     let defaultMounts = [
       ContainerMount(source: "\(temporary)/tmp", target: "/tmp"),
       ContainerMount(source: "\(temporary)/var-tmp", target: "/var/tmp"),
     ]
-    return (ofTask.mounts + defaultMounts.filter { ofTask.mount(containing: $0.target) == nil })
+    return (needed + defaultMounts.filter { needed.mount(containing: $0.target) == nil })
       .sorted { $0.target.pathParts.lexicographicallyPrecedes($1.target.pathParts) }
   }
 

@@ -110,12 +110,10 @@ extension [ContainerMount] {
   package func overridden(by overrides: [ContainerMount]) -> [ContainerMount] {
     filter { mount in !overrides.contains { $0.targetParts == mount.targetParts } } + overrides
   }
-}
 
-extension ContainerSpec {
-  /// The innermost of the task's own mounts that contains a path of the container.
+  /// The innermost mount that contains a path of the container.
   package func mount(containing path: String) -> ContainerMount? {
-    mounts.filter { path.pathParts.starts(with: $0.target.pathParts) }
+    filter { path.pathParts.starts(with: $0.target.pathParts) }
       .max { $0.target.pathParts.count < $1.target.pathParts.count }
   }
 

@@ -19,7 +19,7 @@ extension ClusterState {
     view.inputs = sharedTemplate.inputs
     view.outputs = sharedTemplate.outputs
     view.outputFiles = sharedTemplate.outputFiles.relative(
-      to: sharedTemplate.directory.map { sharedTemplate.container?.pathOnNode(of: $0) ?? $0 }
+      to: sharedTemplate.directory.map { sharedTemplate.container?.mounts.pathOnNode(of: $0) ?? $0 }
     )
     view.submitted = job.submitted
     return view
