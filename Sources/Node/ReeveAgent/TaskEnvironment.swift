@@ -230,11 +230,11 @@ extension [String] {
 
 extension String {
   /// `NAME=value` as a mark of `GeneratedVariables`.
-  fileprivate var mark: String {
-    let value = Substring(utf8[variableName.endIndex...].dropFirst())
-    return value.contains(" ") ? String(variableName) : "\(variableName):\(value)"
-  }
+  fileprivate var mark: String { GeneratedVariables.mark(of: String(variableName), value: variableValue) }
 
   /// The part before the equals sign.
-  fileprivate var variableName: Substring { Substring(utf8.prefix { $0 != UInt8(ascii: "=") }) }
+  var variableName: Substring { Substring(utf8.prefix { $0 != UInt8(ascii: "=") }) }
+
+  /// The part after the equals sign.
+  var variableValue: String { String(decoding: utf8.dropFirst(variableName.utf8.count + 1), as: UTF8.self) }
 }

@@ -153,7 +153,8 @@ struct ContainerLaunch {
       names.append(name)
       settings["SET_\(name)"] = replaced[name] ?? directory ?? value
     }
-    settings["SET_\(GeneratedVariables.listName)"]? += " HOME:\(temporary)/home"
+    let homeMark = GeneratedVariables.mark(of: "HOME", value: "\(temporary)/home")
+    settings["SET_\(GeneratedVariables.listName)"]? += " \(homeMark)"
     settings["VARIABLES"] = names.joined(separator: " ")
     settings["DEFAULTS"] = defaults.joined(separator: " ")
     return settings

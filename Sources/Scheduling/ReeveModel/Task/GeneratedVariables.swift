@@ -11,6 +11,11 @@
 package enum GeneratedVariables {
   package static let listName = "REEVE_GENERATED"
 
+  /// The mark of a variable that Reeve has set to `value`.
+  package static func mark(of name: String, value: String) -> String {
+    value.contains(" ") ? name : "\(name):\(value)"
+  }
+
   /// Returns the user's part of the variables of a process. `list` is `nil` outside of a task.
   package static func removing(_ list: String?, from variables: [String: String]) -> [String: String] {
     guard let list = list.map({ " \($0) " }) else { return variables }
