@@ -104,7 +104,7 @@ struct SiteRecord: Sendable {
         gpuTime += remainder * Double(job.amounts[Self.gpu])
         if step < 0 {
           freed.stack.append((time, cpuMillis))
-        } else if let since = freed.take(cpuMillis), !job.isGang, (begin..<end).contains(time) {
+        } else if let since = freed.takeCPUs(millis: cpuMillis), !job.isGang, (begin..<end).contains(time) {
           delays.append(Double(time - max(since, job.submitted)) / 1_000)
         }
       }
@@ -130,7 +130,7 @@ private struct FreedCPUs {
   var stack: [(time: Int64, millis: Int64)] = []
 
   /// - Returns: the time since which all taken CPUs were free. `nil`: they were never used.
-  mutating func take(_ millis: Int64) -> Int64? {
+  mutating func takeCPUs(millis: Int64) -> Int64? {
     let since = stack.last?.time
     var missing = millis
     while missing > 0, let newest = stack.popLast() {

@@ -179,7 +179,7 @@ private struct ParameterExpansion {
     var text = [UInt8]()
     var next = range.lowerBound
     for use in Self.uses(in: bytes[range]) {
-      let (kind, texts) = try take(String(use.name.dropFirst(Self.prefix.count)), at: node)
+      let (kind, texts) = try useParameter(String(use.name.dropFirst(Self.prefix.count)), at: node)
       guard use.range == range else {
         text += bytes[next..<use.range.lowerBound]
         text += texts.joined(separator: " ").utf8
@@ -205,7 +205,7 @@ private struct ParameterExpansion {
     return 1
   }
 
-  private mutating func take(_ name: String, at node: Int) throws(Refusal) -> Parameter {
+  private mutating func useParameter(_ name: String, at node: Int) throws(Refusal) -> Parameter {
     guard let parameter = parameters[name] else {
       let refusal = Self.unknown(name, among: parameters.keys.sorted())
       throw document.refusal(

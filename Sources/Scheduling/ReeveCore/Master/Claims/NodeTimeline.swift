@@ -143,7 +143,11 @@ package struct NodeTimeline: Sendable {
     )
     // A claim that has begun can't count on attempts that are about to end.
     if claim.start == .distantPast { spare = room }
-    spare.take(claim.needs, count: claim.count, keepingFractions: isFractionFreedByAnyEnd(claim.needs))
+    spare.addClaimedTasks(
+      claim.needs,
+      count: claim.count,
+      keepingFractions: isFractionFreedByAnyEnd(claim.needs)
+    )
     return BackfillWindow(start: claim.start ?? start, spare: spare)
   }
 
@@ -240,7 +244,7 @@ extension NodeCapacity {
   }
 
   /// Adds tasks even if their GPUs are still busy. They may then get any of them, so no fraction is left.
-  fileprivate mutating func take(_ needs: TaskNeeds, count: Int, keepingFractions: Bool) {
+  fileprivate mutating func addClaimedTasks(_ needs: TaskNeeds, count: Int, keepingFractions: Bool) {
     let lacksGPUs = needs.gpuMillis > largestGPURequest
     let sharedGPUs = extras.sharedGPUs
     add(needs, count: count)
