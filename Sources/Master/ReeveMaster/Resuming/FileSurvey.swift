@@ -123,7 +123,7 @@ struct FileSurvey: Sendable {
     guard !inputs.isEmpty else { return [] }
     let s3 = S3Client(session: AWSSession(checkCommand: FileTrust.check(credentialProcess:)))
     let digests = try? await inputs.concurrentMap(atMost: callsMax) { input -> UInt64 in
-      try await s3.objects(of: input).filter { !$0.key.hasSuffix("/") }.reduce(0) {
+      try await s3.objects(of: input).filter { !$0.isFolderMarker }.reduce(0) {
         try $0 &+ DataName($1, foundFor: input).digest(.zero)
       }
     }

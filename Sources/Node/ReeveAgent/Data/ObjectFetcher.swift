@@ -35,8 +35,7 @@ struct ObjectFetcher: Sendable {
     for input in inputs {
       do {
         let objects = try await s3.objects(of: input)
-        // Consoles create empty objects with a final slash to show folders.
-        let files = objects.filter { !$0.key.hasSuffix("/") }
+        let files = objects.filter { !$0.isFolderMarker }
         if files.isEmpty { return .missing(Self.notFound(input)) }
         for object in files { sizes[try DataName(object, foundFor: input)] = object.size }
         guard max(objects.count, sizes.count) <= Limits.dataNames else {

@@ -41,6 +41,9 @@ package struct S3Object: Hashable, Sendable {
   /// A text that changes with the content, without its quotes.
   package var etag: String
   package var modified: Date?
+
+  /// Consoles create empty objects with a final slash to show folders.
+  package var isFolderMarker: Bool { key.hasSuffix("/") }
 }
 
 /// The limits of an `S3Client`.

@@ -2,7 +2,9 @@ package import ReeveCloud
 package import ReeveModel
 
 extension S3Client {
-  /// The objects that an input of a task stands for. The list ends after one more than a task may have.
+  /// The objects of an input, including folder markers.
+  ///
+  /// If there are more than `Limits.dataNames`, the list is cut. It keeps one too many, so that callers notice this.
   package func objects(of input: DataName) async throws -> [S3Object] {
     let location = try S3Location(input.url)
     if input.isPrefix { return try await list(location, limit: Limits.dataNames + 1) }
