@@ -209,6 +209,7 @@ class FrameworkTests(unittest.TestCase):
     def test_the_programs_of_the_manual_run_all_their_tasks(self):
         page = (REPOSITORY / "Sources/Manual/programs/frameworks.md").read_text()
         programs = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+        programs.append((REPOSITORY / "Examples/api/framework_with_grpc.py").read_text())
         self.assertEqual(len(programs), 2)
         environment = {**os.environ, "PYTHONPATH": f"{Path.cwd()}:{REPOSITORY}/Sources/Clients/reeve-python/src"}
         for program in programs:
