@@ -135,6 +135,18 @@ import Testing
     #expect(cluster.count("solve") == 2)
   }
 
+  @Test(arguments: [false, true]) func `later tasks with GPUs delay no planned start`(isExclusive: Bool) throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 2 + NodeBlueprint(cpus: 4, gpus: 2) * 1)
+    cluster.start("long", cpus: 4, seconds: 9_999)
+    cluster.start("short", cpus: 4)
+    cluster.start("solve", cpus: 4, nodes: 2, seconds: 99, isExclusive: isExclusive)
+    cluster.start("train", count: 9, cpus: 2, gpuMillis: 1_000, seconds: 999)
+    cluster.run(for: .seconds(17))
+    #expect(cluster.count("solve") == 2)
+    cluster.run(for: .seconds(150))
+    #expect(cluster.count("train") == 2)
+  }
+
   @Test func `a gang preempts enough to leave the room of idle GPUs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 2, policy: Self.preempting)
     cluster.start("long", nodes: 2, seconds: 9_999, hasLimit: false, priority: 5)

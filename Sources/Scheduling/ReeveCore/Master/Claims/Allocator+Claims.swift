@@ -27,7 +27,7 @@ extension Allocator {
     if cluster.total.hasGPUs { findGPUDemands(cluster, &queue, frameworks) }
     var inputs = claimInputs(cluster)
     inputs.gpuDemands = pass.gpuDemands
-    claims.replaceStanding(by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
+    claims.replaceStanding(by: standingClaims(from: inputs), inputs.rooms)
     if barred.until <= round.now { barred.nodes = NodeBitset() }
   }
 
@@ -49,7 +49,11 @@ extension Allocator {
       demand.count = max(0, demand.count - keptCount)
       inputs.gpuDemands.append(demand)
     }
-    claims.replaceStanding(on: nodes, by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
+    claims.replaceStanding(on: nodes, by: standingClaims(from: inputs), inputs.rooms)
+  }
+
+  private func standingClaims(from inputs: ClaimInputs) -> [Claim] {
+    sparingPlannedStarts(standingRules.flatMap { $0.claims(in: inputs) })
   }
 
   private mutating func claimInputs(_ cluster: Cluster) -> ClaimInputs {

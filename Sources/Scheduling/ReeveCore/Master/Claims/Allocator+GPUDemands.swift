@@ -60,6 +60,32 @@ extension Allocator {
     return waiting.drop { $0.needs.gpuMillis > 0 }.contains { $0.needs.gpuMillis > 0 }
   }
 
+  /// Cuts the claims for GPUs on the nodes of a planned start to their present size. Otherwise they would delay it.
+  func sparingPlannedStarts(_ newClaims: [Claim]) -> [Claim] {
+    var budgets: [Int: Resources] = [:]
+    return newClaims.compactMap { claim in
+      guard claim.isForIdleGPUs, hasPlannedStartWithoutGPUs(on: claim.node) else { return claim }
+      let budget = budgets[claim.node] ?? amountsKeptForGPUs(on: claim.node)
+      var cut = claim
+      cut.count = min(claim.count, claim.needs.resources.count(in: budget))
+      cut.inherited = claim.inherited.minimum(budget - cut.amounts)
+      budgets[claim.node] = budget - cut.amounts - cut.inherited
+      return cut.count > 0 || cut.inherited != .zero ? cut : nil
+    }
+  }
+
+  private func hasPlannedStartWithoutGPUs(on node: Int) -> Bool {
+    guard claims.awaitedNodes[node] else { return false }
+    return claims[node].contains { claim in
+      guard claim.isIndispensable, claim.needs.gpuMillis == 0, let owner = claim.owner else { return false }
+      return plan(of: owner)?.start != nil
+    }
+  }
+
+  private func amountsKeptForGPUs(on node: Int) -> Resources {
+    claims[node].filter(\.isForIdleGPUs).reduce(.zero) { $0 + $1.amounts + $1.inherited }
+  }
+
   /// The requests of frameworks with GPUs, and the first such lanes of each queue.
   private func gpuRequests(_ cluster: Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
     var requests = round.frameworkGPURequests

@@ -63,6 +63,8 @@ package struct Claim: Equatable, Sendable {
   /// `nil`: the claim belongs to no single waiting task.
   var requestRank: RequestRank? { if case .request(let rank) = rank { rank } else { nil } }
 
+  var isForIdleGPUs: Bool { if case .gpus = rank { true } else { false } }
+
   /// Whether a waiting task of a request has made the claim.
   @inline(__always) func isAwaited(by request: RequestKey) -> Bool {
     if case .request = rank { owner == request } else { false }
