@@ -9,6 +9,15 @@ package struct TimeNeed: Hashable, Sendable {
   /// The time for copying a last checkpoint, before the grace period.
   static let saveTime = TimeSpan.seconds(30)
 
+  /// A task without a limit avoids the windows of this period. Avoiding all would leave nodes idle for weeks.
+  private static let assumedRunTime = TimeSpan.seconds(86_400)
+
+  /// The time that must remain on a task's nodes. Without a limit, it risks a stop only if too few have a day.
+  func span(given hasEnoughNodes: (TimeSpan) -> Bool) -> TimeSpan {
+    let safeSpan = span + Self.assumedRunTime
+    return isLimited || !hasEnoughNodes(safeSpan) ? span : safeSpan
+  }
+
   static func stopTime(grace: TimeSpan, _ checkpoint: CheckpointRule?) -> TimeSpan {
     checkpoint.map { grace + ($0.warning?.before ?? .zero) + saveTime } ?? grace
   }

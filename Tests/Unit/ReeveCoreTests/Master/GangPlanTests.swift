@@ -265,6 +265,15 @@ import Testing
     #expect(cluster.master.state.active.count == 4 && cluster.master.state.retryStates.isEmpty)
   }
 
+  @Test mutating func `tasks without a limit avoid only the windows of the next day`() {
+    planWindow(on: ["n0-0"], in: 23 * 3_600)
+    planWindow(on: ["n0-1", "n1-0"], in: 25 * 3_600)
+    submit("endless", count: 3, for: 99, hasLimit: false)
+    submit("later", for: 99, hasLimit: false)
+    #expect(cluster.master.state.active.count == 3 && states("later") == [.queued])
+    #expect(sentence("later").contains(#""n0-0" has a maintenance window"#))
+  }
+
   @Test mutating func `a gang preempts nothing unless all members then fit`() {
     allowPreemption()
     submit("high", priority: 9)

@@ -67,7 +67,7 @@ extension Allocator {
     return inputs
   }
 
-  /// Finds the nodes for which a request can wait. Without a time limit, it risks a stop only if no others suit it.
+  /// Finds the nodes for which a request can wait.
   /// - Throws: if claims leave too few, so that the request keeps neither nodes nor limits.
   mutating func findNodes(
     of request: inout AllocationRequest,
@@ -79,13 +79,13 @@ extension Allocator {
     // The shapes of tasks have a constraint for bars, but those of demands don't.
     if request.key.demandKey != nil { request.nodes.subtract(cluster.barredNodes(forOwnerOf: request.job)) }
     guard claims.hasBarriers else { return }
-    let need = timeNeed(of: request, cluster, queue, frameworks)
-    var barredNodes = claims.nodes(barring: request.task, at: round.now)
-    if need.isLimited || !suffice(request.nodes.subtracting(barredNodes), for: request, cluster) {
-      request.task.boundWithStop = need.span
-      barredNodes = claims.nodes(barring: request.task, at: round.now)
+    let span = timeNeed(of: request, cluster, queue, frameworks).span { span in
+      var task = request.task
+      task.boundWithStop = span
+      return suffice(request.nodes.subtracting(claims.nodes(barring: task, at: round.now)), for: request, cluster)
     }
-    barredNodes = barredNodes.intersection(request.nodes)
+    request.task.boundWithStop = span
+    let barredNodes = claims.nodes(barring: request.task, at: round.now).intersection(request.nodes)
     guard let node = barredNodes.first else { return }
     request.nodes.subtract(barredNodes)
     // The tasks of an offer may reach their rack much later.

@@ -45,25 +45,29 @@ struct SuitableNodes {
 }
 
 extension AllocatorView {
-  /// The suitable nodes that a maintenance window keeps from a task, by name. The rule is that of `findNodes`.
+  /// The suitable nodes that a maintenance window keeps from a task, by name.
   func nodesClosedByWindows(for view: TaskView) -> [NodeNumber] {
+    guard !cluster.state.registry.windows.isEmpty else { return [] }
+    return nodesClosedByWindows(for: view, among: suitableNodes(for: view.shape))
+  }
+
+  private func nodesClosedByWindows(for view: TaskView, among suitable: SuitableNodes) -> [NodeNumber] {
     let registry = cluster.state.registry
-    guard !registry.windows.isEmpty else { return [] }
-    let suitable = suitableNodes(for: view.shape)
     let nodes = (suitable.inService + suitable.shortOfGPUs).sorted().compactMap { registry.node(named: $0) }
-    let need = cluster.state.timeNeed(of: view.number)
-    let avoidsAllWindows = !need.isLimited && nodes.count { registry.windows[$0]?.first == nil } >= view.nodes
-    return nodes.filter { node in
-      guard let start = registry.windows[node]?.first?.period.lowerBound else { return false }
-      return avoidsAllWindows
-        || start.microseconds - leadership.machineWall.microseconds <= need.span.microseconds
+    func closedNodes(within span: TimeSpan) -> [NodeNumber] {
+      let end = leadership.machineWall.microseconds + span.microseconds
+      return nodes.filter { (registry.windows[$0]?.first?.period.lowerBound.microseconds ?? .max) <= end }
     }
+    let need = cluster.state.timeNeed(of: view.number)
+    return closedNodes(within: need.span { nodes.count - closedNodes(within: $0).count >= view.nodes })
   }
 
   /// Finds the suitable nodes. Those that a window keeps from the task don't count as busy.
   func suitableNodes(for view: TaskView) -> SuitableNodes {
     var suitable = suitableNodes(for: view.shape)
-    let closedNames = Set(nodesClosedByWindows(for: view).map { cluster.state.registry[$0].name })
+    guard !cluster.state.registry.windows.isEmpty else { return suitable }
+    let closedNodes = nodesClosedByWindows(for: view, among: suitable)
+    let closedNames = Set(closedNodes.map { cluster.state.registry[$0].name })
     suitable.inService.removeAll { closedNames.contains($0) }
     return suitable
   }
