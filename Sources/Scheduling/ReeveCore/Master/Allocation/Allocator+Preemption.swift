@@ -79,6 +79,7 @@ extension Allocator {
         failedPreemptions.noteFailedSearch(
           for: run.shape,
           priority: preemption.below,
+          among: sites.count,
           nodesVersion: cluster.nodes.version,
           at: round.now
         )

@@ -18,6 +18,8 @@ struct FailedPreemptions: Sendable {
 
   /// The shortest time between two searches for the same tasks.
   private static let searchInterval = TimeSpan.milliseconds(100)
+  /// A search among many nodes pauses longer, so that it takes only a few percent of the time.
+  private static let pausePerNode = TimeSpan.milliseconds(1)
   /// The time in which a rack scheduler usually restarts, or a standby takes over.
   private static let reconnectionTime = TimeSpan.seconds(5)
 
@@ -41,10 +43,12 @@ struct FailedPreemptions: Sendable {
   mutating func noteFailedSearch(
     for shape: ShapeNumber,
     priority: Int32,
+    among nodeCount: Int,
     nodesVersion: UInt64,
     at now: Instant
   ) {
-    searches[FailedSearch(shape: shape, priority: priority)] = (nodesVersion, now + Self.searchInterval)
+    let pause = max(Self.searchInterval, .microseconds(Int64(nodeCount) * Self.pausePerNode.microseconds))
+    searches[FailedSearch(shape: shape, priority: priority)] = (nodesVersion, now + pause)
   }
 
   /// The earliest time for the next search. `nil`: nothing has changed since the last one failed.

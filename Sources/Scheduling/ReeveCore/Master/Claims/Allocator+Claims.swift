@@ -82,7 +82,11 @@ extension Allocator {
     let span = timeNeed(of: request, cluster, queue, frameworks).span { span in
       var task = request.task
       task.boundWithStop = span
-      return suffice(request.nodes.subtracting(claims.nodes(barring: task, at: round.now)), for: request, cluster)
+      return suffice(
+        request.nodes.subtracting(claims.nodes(barring: task, at: round.now)),
+        for: request,
+        cluster
+      )
     }
     request.task.boundWithStop = span
     let barredNodes = claims.nodes(barring: request.task, at: round.now).intersection(request.nodes)

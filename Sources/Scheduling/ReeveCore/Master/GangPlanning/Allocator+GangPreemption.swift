@@ -78,6 +78,7 @@ extension Allocator {
       return failedPreemptions.noteFailedSearch(
         for: shape,
         priority: priority,
+        among: request.nodes.count,
         nodesVersion: version,
         at: round.now
       )
