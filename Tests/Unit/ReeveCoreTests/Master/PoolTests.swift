@@ -88,6 +88,61 @@ import Testing
     #expect(why.sentence == "Waiting for a new machine. 2 machines of pool \"a\" were ordered 40s ago.")
   }
 
+  /// Lets the first machine refuse the only task, until the machine is gone.
+  private mutating func refuseUser() {
+    var spec = JobSpec.of(1)
+    spec.user = "eve"
+    assign(spec)
+    var status = NodeStatus(number: 1, name: "n1", state: .up, total: .cores(4, memory: 16))
+    status.attributes = .named([MachinePool.attribute: "a"])
+    var end = master.end(1, .couldNotStart)
+    end.detail = TaskEnd.Detail(message: "no account")
+    end.detail?.isRefusal = true
+    master.report {
+      $0.nodes = [status]
+      $0.ends = [end]
+    }
+    // The task gets another try, and waits in the rack.
+    wait(70)
+    #expect(phases != [.running])
+    master.report { [name = master.named(1)] in
+      $0.returned = [name]
+      $0.offer = RackOffer(node: 1, free: .zero, total: .zero)
+    }
+    wait(2)
+    master.turn(.providerReplied(.listed(pool: "a", .success([]))))
+    #expect(phases == [])
+  }
+
+  private var isOrdering: Bool { !master.core.state.pools.table.orders(of: "a").isEmpty }
+
+  @Test mutating func `the tasks of a refused user neither keep nor order machines for a while`() {
+    refuseUser()
+    wait(500)
+    #expect(!isOrdering)
+    guard case .explained(let why)? = ask(.explain(TaskSelector(job: "j", task: "t0"))) else {
+      Issue.record("no explanation")
+      return
+    }
+    #expect(why.sentence.contains("Pool \"a\" has refused the tasks of eve (no account)"))
+    wait(30)
+    #expect(isOrdering)
+  }
+
+  @Test(arguments: [true, false])
+  mutating func `after a refusal, other users and new settings order machines`(isOtherUser: Bool) {
+    refuseUser()
+    if isOtherUser {
+      master.submit(.of(1, id: "other"))
+    } else {
+      var pool = MachinePool.named("a")
+      pool.options = "repaired"
+      master.order(.pools(.set([pool])))
+    }
+    wait()
+    #expect(isOrdering)
+  }
+
   @Test mutating func `a lookup that waits doesn't register the node of a machine that has gone`() {
     master.submit(.of(1))
     wait()

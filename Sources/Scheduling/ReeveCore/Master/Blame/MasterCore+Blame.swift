@@ -34,6 +34,7 @@ extension MasterCore {
     let hadConstraint = state.limits.bars.has(bar.user)
     commit(.limitChanged(.bar(bar)), into: &effects)
     membership.blame.schedule(bar, at: now.boot)
+    membership.observer.refusals.record(bar, in: cluster, at: now.boot)
     if state.registry.has(bar.node) { sendService(of: bar.node) }
     guard state.limits.bars.has(bar.user) != hadConstraint else { return }
     // The user's tasks have new shapes.

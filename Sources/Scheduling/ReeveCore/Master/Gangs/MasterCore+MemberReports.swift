@@ -57,7 +57,7 @@ extension MasterCore {
       if end.started != .none, [.none, .exitCode, .gangStopped].contains(end.reason) {
         cluster.occupancy.noteRunTime(end.runTime, on: end.node, at: now.boot)
       }
-      if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds([end]) }
+      if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds([end], in: cluster) }
       ends.append(end)
     }
     // If the node has moved, its new rack decides.

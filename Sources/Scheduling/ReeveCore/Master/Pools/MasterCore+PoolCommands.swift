@@ -45,6 +45,7 @@ extension MasterCore {
 
   private mutating func change(_ change: PoolChange, at now: Now, into effects: inout [MasterEffect]) {
     commit(.poolChanged(change), into: &effects)
+    if case .poolSet(let record) = change { membership.observer.refusals.forget(record.pool.name) }
     notifyScaler(.changed(change), at: now, into: &effects)
   }
 

@@ -6,13 +6,14 @@ extension MasterCore {
     guard membership.scaler.isDue(at: now.boot) else { return }
     if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
     var observation = ScalerObservation()
-    observation.nodes = membership.observer.observe(cluster, at: now.wall)
+    observation.nodes = membership.observer.observe(cluster, at: now)
     allocation.noteClaims(on: &observation.nodes)
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow {
       var usageByRole: [String: ResourceSet] = [:]
-      observation.demands = backlogDemands() + queueDemands(usageByRole: &usageByRole)
-      observation.demands += frameworkDemands(usageByRole: &usageByRole)
+      observation.demands =
+        backlogDemands(at: now.boot) + queueDemands(usageByRole: &usageByRole, at: now.boot)
+      observation.demands += frameworkDemands(usageByRole: &usageByRole, at: now.boot)
     }
     var scalerEffects: [ScalerEffect] = []
     membership.scaler.handle(.observed(observation), at: now, into: &scalerEffects)
@@ -63,7 +64,7 @@ extension MasterCore {
   private static let sampledTasks = 1_000
 
   /// The tasks that racks haven't started yet, by template. Those that are about to start fill free room.
-  private func backlogDemands() -> [MachineDemand] {
+  private func backlogDemands(at now: Instant) -> [MachineDemand] {
     var counts: [TemplateNumber: Int] = [:]
     for (task, attempt) in cluster.state.active
     where !attempt.hasStarted && cluster.racks[attempt.rack].isSynchronized
@@ -72,47 +73,45 @@ extension MasterCore {
       counts[attempt.template, default: 0] += 1
     }
     return counts.sorted { $0.key < $1.key }.prefix(Self.demandsMax).compactMap { template, count in
-      let shape = cluster.state.templates[template.index].shape
+      let shape = membership.observer.demand(of: template, in: cluster.state, at: now)
       guard shape.placement.rackAntiAffinity == nil, shape.nodes == 1 else { return nil }
       return MachineDemand(shape, count: count, time: cluster.state.expectedRunTime(of: template))
     }
   }
 
   /// The ready tasks that some pool could run, in the order of the queue.
-  private func queueDemands(usageByRole: inout [String: ResourceSet]) -> [MachineDemand] {
-    var shapes: [ShapeNumber] = []
-    var sums: [ShapeNumber: (count: Int, seconds: Double)] = [:]
+  private func queueDemands(usageByRole: inout [String: ResourceSet], at now: Instant) -> [MachineDemand] {
+    var shapes: [Shape] = []
+    var sums: [Shape: (count: Int, seconds: Double)] = [:]
     var planned: [UserNumber: ResourceSet] = [:]
     for run in queue.ready.runs.sorted() {
-      let isNew = sums[run.shape] == nil
-      if isNew,
-        shapes.count == Self.demandsMax || !cluster.state.pools.table.canRun(cluster.shapes[run.shape])
-      {
-        continue
+      let owner = cluster.state.owner(of: run.front.job)
+      let shape = membership.observer.refusals.demand(for: cluster.shapes[run.shape], of: owner, at: now)
+      if sums[shape] == nil {
+        guard shapes.count < Self.demandsMax, cluster.state.pools.table.canRun(shape) else { continue }
+        shapes.append(shape)
       }
-      if isNew { shapes.append(run.shape) }
       let lane = work(in: run)
-      let sum = sums[run.shape] ?? (count: 0, seconds: 0)
+      let sum = sums[shape] ?? (count: 0, seconds: 0)
       let user = cluster.state.jobs.user(of: run.front.job)
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
       let usage = usageByRole[role.name] ?? frameworks.limitedUse(ofRole: role.name, in: cluster)
       let amounts = cluster.limitedAmounts(of: run.front.first)
       let count = min(
         lane.count,
-        countMax(of: cluster.shapes[run.shape]) - sum.count,
+        countMax(of: shape) - sum.count,
         allocator.countWithinLimit(of: run, besides: planned[user] ?? .zero, cluster, queue, frameworks),
         role.countWithinLimit(of: amounts, usage: usage)
       )
       planned[user, default: .zero] += amounts * count
       usageByRole[role.name] = usage + amounts * count
       let seconds = count == lane.count ? lane.seconds : lane.seconds * Double(count) / Double(lane.count)
-      sums[run.shape] = (sum.count + count, sum.seconds + seconds)
+      sums[shape] = (sum.count + count, sum.seconds + seconds)
     }
-    return shapes.compactMap { number in
-      guard let sum = sums[number], sum.count > 0 else { return nil }
-      // A new machine would refuse the user, too.
+    return shapes.compactMap { shape in
+      guard let sum = sums[shape], sum.count > 0 else { return nil }
       return MachineDemand(
-        cluster.shapes[number].ignoringBars,
+        shape,
         count: sum.count,
         time: .microseconds(Int64(sum.seconds / Double(sum.count) * 1e6))
       )
@@ -122,7 +121,8 @@ extension MasterCore {
   /// The demands of connected frameworks, within the limits of their roles. Their run times are unknown.
   ///
   /// A demand whose last offer was declined doesn't count, because a new machine would be declined, too.
-  private func frameworkDemands(usageByRole: inout [String: ResourceSet]) -> [MachineDemand] {
+  private func frameworkDemands(usageByRole: inout [String: ResourceSet], at now: Instant) -> [MachineDemand]
+  {
     var demands: [MachineDemand] = []
     var planned: [String: ResourceSet] = [:]
     for number in cluster.state.frameworks.live where number != .batch && !frameworks[number].lacksRole {
@@ -130,9 +130,9 @@ extension MasterCore {
       var usage =
         usageByRole[role.name] ?? frameworks.limitedUse(ofRole: role.name, in: cluster)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
-        let shape = cluster.shapes[demand.shape]
         let job = cluster.state.frameworks[number].job
         let user = cluster.state.frameworks[number].info.user
+        let shape = membership.observer.refusals.demand(for: cluster.shapes[demand.shape], of: user, at: now)
         let userCount = allocator.countWithinLimit(
           of: shape.amounts,
           in: job,
@@ -182,8 +182,12 @@ extension MasterCore {
   }
 
   /// Adds the state of the pools to the explanation of a task that waits for room.
-  func withPools(_ explanation: Explanation, for shape: Shape, at now: Now) -> Explanation {
-    let sentences = membership.scaler.sentences(for: shape, at: now).joined(separator: " ")
+  func withPools(_ explanation: Explanation, for shape: Shape, of user: String, at now: Now) -> Explanation {
+    let refusals = membership.observer.refusals
+    let pools = cluster.state.pools.table.pools(thatCanRun: shape)
+    var parts = refusals.sentences(about: pools, for: user, at: now.boot)
+    parts += membership.scaler.sentences(for: refusals.demand(for: shape, of: user, at: now.boot), at: now)
+    let sentences = parts.joined(separator: " ")
     guard !sentences.isEmpty else { return explanation }
     var explanation = explanation
     // New machines don't help if no rack scheduler can take them.

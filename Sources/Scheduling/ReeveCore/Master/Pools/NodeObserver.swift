@@ -8,14 +8,18 @@ struct NodeObserver: Sendable {
   private var drainFenceAttempts: [NodeNumber: AttemptID] = [:]
   private var nextExpiry = Instant(microseconds: .min)
   var saves = FileSaves()
+  var refusals = PoolRefusals()
 
   /// The run time of a task of which no similar one has ended.
   static let unknownRunTime = TimeSpan.seconds(300)
   /// The interval of the search for expired files. It only limits the size of the state.
   private static let expiryInterval = TimeSpan.seconds(3_600)
 
-  mutating func recordEnds(_ ends: [TaskEnd]) {
-    for end in ends { nodesWithEndedAttempts.insert(end.node) }
+  mutating func recordEnds(_ ends: [TaskEnd], in cluster: Cluster) {
+    for end in ends where !end.isRefusal {
+      nodesWithEndedAttempts.insert(end.node)
+      refusals.recordRun(of: end.task, on: end.node, in: cluster)
+    }
     saves.record(ends)
   }
 
@@ -33,14 +37,17 @@ struct NodeObserver: Sendable {
   ///
   /// A rack gets a drain before any later launch. So a drained node is fenced when all earlier attempts have
   /// started or ended.
-  mutating func observe(_ cluster: Cluster, at now: WallTime) -> [ObservedNode] {
+  mutating func observe(_ cluster: Cluster, at now: Now) -> [ObservedNode] {
     var attempts: [NodeNumber: [(task: TaskNumber, work: RemainingWork)]] = [:]
     var oldestUnstarted: [RackNumber: AttemptID] = [:]
     var waiting: [RackNumber: Set<TemplateNumber>] = [:]
     for (task, attempt) in cluster.state.attemptsOnNodes {
       // A member has its node from its assignment on.
       if attempt.hasStarted || cluster.state.gangs[task] != nil {
-        attempts[attempt.node, default: []].append((task, cluster.state.remainingWork(of: attempt, at: now)))
+        attempts[attempt.node, default: []].append(
+          (task, cluster.state.remainingWork(of: attempt, at: now.wall))
+        )
+        if attempt.hasStarted { refusals.recordRun(of: task, on: attempt.node, in: cluster) }
       } else {
         if cluster.state.awaited[task] == nil { waiting[attempt.rack, default: []].insert(attempt.template) }
         oldestUnstarted[attempt.rack] = min(attempt.attempt, oldestUnstarted[attempt.rack] ?? attempt.attempt)
@@ -59,7 +66,7 @@ struct NodeObserver: Sendable {
       node.wasUsed = nodesWithEndedAttempts.contains(number)
       // A launch that waits for its data may be meant for this node. A drain would send it back to the queue.
       if !node.wasUsed, node.attempts.isEmpty, let templates = waiting[nodeEntry.rack] {
-        node.wasUsed = templates.contains { node.canRun(cluster.state.templates[$0.index].shape) }
+        node.wasUsed = templates.contains { node.canRun(demand(of: $0, in: cluster.state, at: now.boot)) }
       }
       if let fence = drainFenceAttempts[number] {
         // A node that has moved may have launches of its former rack.
@@ -72,6 +79,11 @@ struct NodeObserver: Sendable {
     }
     nodesWithEndedAttempts.removeAll(keepingCapacity: true)
     return nodes
+  }
+
+  func demand(of template: TemplateNumber, in state: ClusterState, at now: Instant) -> Shape {
+    let user = state.owner(of: state.jobs.job(of: template))
+    return refusals.demand(for: state.templates[template.index].shape, of: user, at: now)
   }
 }
 

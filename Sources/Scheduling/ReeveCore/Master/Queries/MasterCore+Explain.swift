@@ -163,7 +163,7 @@ extension MasterCore {
       explanation.sentence +=
         " Against other users, its priority counts as \(cappedPriority), the highest of its user."
     }
-    explanation = withPools(explanation, for: view.shape, at: now)
+    explanation = withPools(explanation, for: view.shape, of: cluster.state.owner(of: job), at: now)
     switch cluster.state.retryStates[view.number] {
     case .some where !cluster.state.templates[cluster.state.template(of: view.number).index].mayRunAgain:
       break

@@ -322,7 +322,7 @@ extension MasterCore {
       counting.append(end)
     }
     cluster.noteRunTimes(of: counting, on: rack, at: now.boot)
-    if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds(counting) }
+    if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds(counting, in: cluster) }
     finish(consume counting, at: now, into: &effects)
     takeBack(refused, at: now, into: &effects)
   }
