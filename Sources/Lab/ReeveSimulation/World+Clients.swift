@@ -100,10 +100,10 @@ extension World {
     addTrace(.client(clientIndex), 50, "hears \(effect)")
     clients[clientIndex].lifecycle.attemptsToConnect = 0
     switch effect {
-    case .submitted(_, .failure(let refusal)) where isOfImpairedLeader(refusal),
-      .obeyed(_, .failure(let refusal)) where isOfImpairedLeader(refusal),
-      .watchEnded(_, let refusal?) where isOfImpairedLeader(refusal),
-      .followRefused(_, let refusal) where isOfImpairedLeader(refusal):
+    case .submitted(_, .failure(let refusal)) where isTemporary(refusal),
+      .obeyed(_, .failure(let refusal)) where isTemporary(refusal),
+      .watchEnded(_, let refusal?) where isTemporary(refusal),
+      .followRefused(_, let refusal) where isTemporary(refusal):
       clients[clientIndex].plannedRequests[tag].sentOn = nil
       clients[clientIndex].plannedRequests[tag].time = now + .seconds(1)
     case .submitted(_, .success(let submission)):
@@ -145,7 +145,7 @@ extension World {
 
 extension World {
   /// Whether a client repeats its request until a healthy master leads, and knows its nodes.
-  func isOfImpairedLeader(_ refusal: Refusal) -> Bool {
+  func isTemporary(_ refusal: Refusal) -> Bool {
     guard refusal.code == .unavailable else { return false }
     return refusal.field == "exclusive" || options.hasReplicas && ["disk", "archive"].contains(refusal.field)
   }

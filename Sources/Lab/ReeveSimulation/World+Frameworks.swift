@@ -104,7 +104,7 @@ extension World {
     case .reply(let serial, let result): handle(result, to: serial, frameworkIndex)
     case .refused(let refusal):
       // The framework was removed, because it was torn down or away for too long.
-      if refusal.message.contains("newer stream") || isOfImpairedLeader(refusal) { break }
+      if refusal.message.contains("newer stream") || isTemporary(refusal) { break }
       frameworks[frameworkIndex].isDone = true
     case .subscribe, .request: break
     }
