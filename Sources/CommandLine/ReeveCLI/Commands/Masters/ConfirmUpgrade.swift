@@ -25,17 +25,18 @@ struct ConfirmUpgrade: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let (result, leader) = try await connection.with { client in
+    let (result, mayLackJobs) = try await connection.with { client in
       let result = try await client.confirmUpgrade(to: version)
+      guard !result.backupPath.isEmpty else { return (result, false) }
       let list = try? await client.call { try await $0.cluster.listMasters(.init(), options: $0.options) }
-      return (result, list?.masters.first)
+      return (result, list?.masters.first?.faults.contains("archive") == true)
     }
     output.report(
       [Field("clusterVersion", .text(result.clusterVersion)), Field("backup", .text(result.backupPath))],
       line: "The cluster has version \(result.clusterVersion)"
         + (result.backupPath.isEmpty ? "" : "; the leader keeps the earlier state in \(result.backupPath)")
     )
-    if !result.backupPath.isEmpty, leader?.faults.contains("archive") == true {
+    if mayLackJobs {
       StandardError.notice(
         "warning: old jobs may be missing from this backup, because the leader's archive is incomplete",
         hint: "keep your earlier backups"
