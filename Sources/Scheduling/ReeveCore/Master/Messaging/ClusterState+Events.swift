@@ -6,7 +6,6 @@ extension ClusterState {
     if jobs[job].spec.notes.notify.events.contains(.started) {
       messages.apply(.startsAwaited([job.rawValue]))
     }
-    recordEndIfOver(job)
   }
 
   @inline(__always) mutating func recordStart(in part: JobNumber) {
@@ -16,11 +15,7 @@ extension ClusterState {
     messages.apply(.occurred(.started, sources: [jobs[part].head.rawValue]))
   }
 
-  mutating func recordEndIfOver(_ part: JobNumber) {
-    let head = jobs[part].head
-    guard jobs.isOver(head) else { return }
-    jobs[head].attemptAfterEnd = firstFreeAttempt
-    limits.bars.prologHolds[head] = nil
+  mutating func recordEnd(of head: JobNumber) {
     // A framework decides the result of its job.
     let mayHaveFailed = jobs.counts(of: head)[.failed] > 0 || jobs[head].framework != .batch
     guard !jobs[head].spec.notes.notify.isEmpty || mayHaveFailed && !messages.subscribers(of: .failed).isEmpty

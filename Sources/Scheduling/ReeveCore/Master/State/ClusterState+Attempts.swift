@@ -302,6 +302,15 @@ extension ClusterState {
     guard jobs[job].counts.unfinished == 0 else { return }
     jobs[job].compact()
     jobs.noteEnd(of: job)
-    recordEndIfOver(job)
+    finishIfOver(job)
+  }
+
+  /// Takes the last steps for the job of a part, if the whole job has ended.
+  mutating func finishIfOver(_ part: JobNumber) {
+    let head = jobs[part].head
+    guard jobs.isOver(head) else { return }
+    jobs[head].attemptAfterEnd = firstFreeAttempt
+    limits.bars.prologHolds[head] = nil
+    recordEnd(of: head)
   }
 }

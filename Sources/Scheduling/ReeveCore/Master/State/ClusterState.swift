@@ -138,7 +138,7 @@ package struct ClusterState: Equatable, Sendable {
     case .roleForgotten(let name): frameworks.forgetRole(name)
     case .jobClosed(let job, let reason, let wall):
       jobs.close(job, reason, at: wall)
-      recordEndIfOver(job)
+      finishIfOver(job)
       releaseSingleton(after: job, queued: &queued)
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
@@ -242,6 +242,7 @@ package struct ClusterState: Equatable, Sendable {
     recountUnmet(of: number)
     if jobs[number].counts.unfinished == 0 { jobs[number].latestEndTime = job.submitted }
     recordSubmission(of: number)
+    finishIfOver(number)
     let allIndices = 0..<jobs[number].count
     if jobs[number].counts[.blocked] > 0 {
       var ready: [TaskRange] = []
