@@ -75,8 +75,11 @@ import Testing
 
   enum Doubt: CaseIterable { case none, lostNode, powerCut, newDisk, removedNode }
 
-  @Test(arguments: Doubt.allCases)
-  mutating func `a task that may not run again is placed again only if it can't have started`(doubt: Doubt) {
+  @Test(arguments: Doubt.allCases, [false, true])
+  mutating func `a task that may not run again is placed again only if it can't have started`(
+    doubt: Doubt,
+    isNodeLate: Bool
+  ) {
     var node = NodeStatus(number: 1, name: "n1", state: .up)
     node.incarnation = 5
     master.connect()
@@ -96,7 +99,13 @@ import Testing
     }
     var registration = RackReport()
     registration.nodes = doubt == .removedNode ? [] : [node]
+    let nodes = registration.nodes
+    if isNodeLate {
+      registration.nodes = nodes.map { NodeStatus(number: $0.number, name: $0.name, state: .unknown) }
+    }
     master.connect(on: 9, incarnation: 9, registering: registration)
+    master.report(on: 9) { $0.nodes = nodes }
+    #expect(master.core.violations().isEmpty)
     #expect(master.state(1) == (doubt == .none ? .queued : .failed))
   }
 

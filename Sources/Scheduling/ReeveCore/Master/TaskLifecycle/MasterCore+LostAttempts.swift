@@ -84,7 +84,6 @@ extension MasterCore {
       // The rest of the registration may have ended the attempt.
       guard let activeTask = cluster.state.current(task, attempt) else { continue }
       let name = TaskAttempt(attempt: attempt, task: task)
-      let template = cluster.state.templates[activeTask.template.index]
       if activeTask.hasStarted, unheard.contains(activeTask.node) {
         awaitedAttempts.append(LostAttempt(name, on: activeTask.node))
       } else if activeTask.hasStarted {
@@ -92,10 +91,7 @@ extension MasterCore {
       } else if !unheard.isEmpty || attempt < movingBefore {
         // The attempt may have started on a node that no rack scheduler has heard yet.
         awaitedAttempts.append(LostAttempt(name, on: NodeNumber(0)))
-      } else if template.onNodeLoss != .requeue, cluster.state.registry.mayBeOnLostNode(attempt, of: rack) {
-        // The attempt may have started on a node that was lost while the rack had no master.
-        started.append(LostAttempt(name, on: NodeNumber(0)))
-      } else if !template.mayRunAgain, cluster.state.registry.mayBeOnResetNode(attempt, of: rack) {
+      } else if countsAsStarted(activeTask) {
         started.append(LostAttempt(name, on: NodeNumber(0)))
       } else {
         unstarted.append(name)
@@ -107,6 +103,14 @@ extension MasterCore {
     }
     takeBack(unstarted, at: now, into: &effects)
     lose(started, at: now, into: &effects)
+  }
+
+  /// Whether an attempt that no node reports may have started all the same, and its task cares about that.
+  private func countsAsStarted(_ active: ActiveTask) -> Bool {
+    let template = cluster.state.templates[active.template.index]
+    let registry = cluster.state.registry
+    return template.onNodeLoss != .requeue && registry.mayBeOnLostNode(active.attempt, of: active.rack)
+      || !template.mayRunAgain && registry.mayBeOnResetNode(active.attempt, of: active.rack)
   }
 
   /// Journals that a node may have lost its records of starts, with its disk or in a power cut.
@@ -196,23 +200,30 @@ extension MasterCore {
     var openRacks: [RackNumber: (isUnheard: Bool, lostBefore: AttemptID)] = [:]
     let movingBefore = movingBefore
     var lostAttempts: [LostAttempt] = []
+    var unstarted: [TaskAttempt] = []
     for (task, node) in cluster.state.awaited where nodes.contains(node) {
       guard let activeTask = cluster.state.active[task] else { continue }
+      let name = TaskAttempt(attempt: activeTask.attempt, task: task)
       if node == NodeNumber(0) {
         let rack =
           openRacks[activeTask.rack] ?? (
             isUnheard(activeTask.rack), cluster.state.registry.lostBefore(in: activeTask.rack)
           )
         openRacks[activeTask.rack] = rack
-        let waitsForNode = cluster.state.templates[activeTask.template.index].onNodeLoss == .wait
+        let template = cluster.state.templates[activeTask.template.index]
         if rack.isUnheard || activeTask.attempt < movingBefore
-          || waitsForNode && activeTask.attempt < rack.lostBefore
+          || template.onNodeLoss == .wait && activeTask.attempt < rack.lostBefore
         {
           continue
         }
+        if !template.mayRunAgain, !activeTask.hasStarted, !countsAsStarted(activeTask) {
+          unstarted.append(name)
+          continue
+        }
       }
-      lostAttempts.append(LostAttempt(TaskAttempt(attempt: activeTask.attempt, task: task), on: node))
+      lostAttempts.append(LostAttempt(name, on: node))
     }
+    takeBack(unstarted.sorted { $0.task < $1.task }, at: now, into: &effects)
     lose(lostAttempts.sorted { $0.name.task < $1.name.task }, at: now, into: &effects)
   }
 
