@@ -14,7 +14,7 @@ extension RackCore {
     dropTemplates()
     nodes.constraints.rename(rack: assignment.name)
     for node in assignment.removed { expel(node, into: &effects) }
-    for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
+    for node in nodes.expect(assignment.nodes, in: assignment.term, at: now) { disown(node) }
     for change in nodes.changes(to: assignment.services) { serve(change) }
     nodes.rule = assignment.placement
     if previousGeneration != assignment.generation {

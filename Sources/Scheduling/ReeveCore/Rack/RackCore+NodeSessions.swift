@@ -269,7 +269,7 @@ extension RackCore {
       switch nodes[node].state {
       case .lost: break
       case .up, .suspect, .unknown:
-        if silence >= master.nodeTimeout {
+        if now.boot - nodes[node].timeoutStart >= master.nodeTimeout {
           let lastContact = WallTime(microseconds: now.wall.microseconds - silence.microseconds)
           abandon(
             node,
@@ -341,7 +341,7 @@ extension RackCore {
     nodes.indices.compactMap { node in
       switch nodes[node].state {
       case .up: nodes[node].lastHeardAt + settings.nodeSuspectAfter
-      case .suspect, .unknown: nodes[node].lastHeardAt + master.nodeTimeout
+      case .suspect, .unknown: nodes[node].timeoutStart + master.nodeTimeout
       case .lost: nil
       }
     }.min()

@@ -92,6 +92,18 @@ import Testing
     #expect(story.report.lost.map(\.name) == [AttemptID(1).named, AttemptID(2).named])
   }
 
+  @Test mutating func `a dead node is lost although its rack scheduler keeps reconnecting`() {
+    story.at(500, .nodeDisconnected(1, 1))
+    for session: UInt64 in 2...4 {
+      story.wait(until: 4_000 * Int64(session - 1))
+      story.at(4_000 * Int64(session - 1), .masterConnected(SessionNumber(session), .rack(1, nodes: [1])))
+    }
+    story.wait(until: 14_000)
+    story.at(14_000)
+    #expect(story.report.lost.map(\.name) == [AttemptID(1).named, AttemptID(2).named])
+    #expect(story.report.nodes.map(\.silentSince) == [.ms(2)])
+  }
+
   @Test mutating func `a lost node that returns is up again, and its attempts are reported`() {
     story.wait(until: 10_003)
     let running = [1, 2].map { AttemptID($0).held(on: 1, .cores(1)) }

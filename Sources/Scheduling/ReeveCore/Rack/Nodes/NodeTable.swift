@@ -52,6 +52,11 @@ package struct NodeTable: Sendable {
     package var isConnected = false
     /// Time of the last message. Before the first one, when the rack learned about the node.
     package var lastHeardAt: Instant
+    /// When the timeout last began again without a message.
+    fileprivate var awaitedSince = Instant(microseconds: .min)
+    /// The leader whose session has restarted the timeout of the present absence. `nil`: none has.
+    fileprivate var awaitedInTerm: Term?
+    var timeoutStart: Instant { max(lastHeardAt, awaitedSince) }
     /// The node gets no launches before this time.
     package var pausedUntil: Instant?
     package internal(set) var isDrained = false
@@ -124,12 +129,16 @@ package struct NodeTable: Sendable {
 
   /// Adds the expected nodes, and removes all others that aren't connected.
   /// - Returns: the indices of the removed nodes.
-  package mutating func expect(_ nodes: [RegisteredNode], at now: Instant) -> [Int] {
+  package mutating func expect(_ nodes: [RegisteredNode], in term: Term, at now: Instant) -> [Int] {
     let expected = Set(nodes.map(\.number))
     for node in nodes { expect(node, at: now) }
     let absentNodes = indices.filter { !rows[$0].isConnected && !rows[$0].isDeregistered }
-    // An agent needs a master to find its rack, so its timeout starts again with each master session.
-    for index in absentNodes { rows[index].lastHeardAt = now }
+    // An agent needs a master to find its rack, so its timeout starts again. Only the first session with
+    // each leader counts, because a faulty link would otherwise keep a dead node forever.
+    for index in absentNodes where rows[index].awaitedInTerm != term {
+      rows[index].awaitedInTerm = term
+      rows[index].awaitedSince = now
+    }
     let removedNodes = absentNodes.filter { !expected.contains(rows[$0].number) }
     for index in removedNodes { deregister(index) }
     return removedNodes
@@ -175,6 +184,7 @@ package struct NodeTable: Sendable {
     rows[node].isConnected = true
     rows[node].isDeregistered = false
     rows[node].lastHeardAt = now
+    rows[node].awaitedInTerm = nil
     rows[node].pausedUntil = nil
     rows[node].aheadShape = .zero
     rows[node].incarnation = registration.incarnation
@@ -218,7 +228,7 @@ package struct NodeTable: Sendable {
   /// Closes the session of a node, which is then expected to register again.
   package mutating func requireRegistration(_ node: Int, at now: Instant) {
     rows[node].isConnected = false
-    rows[node].lastHeardAt = now
+    rows[node].awaitedSince = now
     setLiveness(.unknown, node)
   }
 
@@ -247,7 +257,10 @@ package struct NodeTable: Sendable {
   /// Extends the deadlines of all nodes by a time in which this process was suspended.
   package mutating func extendDeadlines(by gap: TimeSpan, at now: Instant) {
     guard gap > .zero else { return }
-    for node in indices { rows[node].lastHeardAt = min(now, rows[node].lastHeardAt + gap) }
+    for node in indices {
+      rows[node].lastHeardAt = min(now, rows[node].lastHeardAt + gap)
+      rows[node].awaitedSince = min(now, rows[node].awaitedSince + gap)
+    }
   }
 
   // MARK: Resources
