@@ -214,6 +214,23 @@ import Testing
     #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
   }
 
+  @Test mutating func `if the journal ends within many results, the next leader stops a failing job`() {
+    var spec = JobSpec.of(4)
+    spec.failuresMax = 1
+    begin(spec, room: 3)
+    let ends = [master.end(1, .exitCode), master.end(2), master.end(3)]
+    var journal = master.entries
+    master.report { $0.ends = ends }
+    var results: [TaskEnd] = []
+    for case .ended(let part) in master.newEntries { results += part }
+    journal.append(.ended(results.dropLast()))
+    master = MasterStory(after: journal)
+    var registration = RackReport()
+    registration.ends = ends
+    master.connect(registering: registration)
+    #expect(master.reason(4) == .jobStopped)
+  }
+
   // MARK: Selectors
 
   @Test mutating func `tasks are selected by label, user and state, and an empty selection is refused`() {

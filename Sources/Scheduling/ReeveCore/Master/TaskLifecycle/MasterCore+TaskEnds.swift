@@ -60,7 +60,22 @@ extension MasterCore {
       || admit(&end, after: &admitted)
   }
 
+  /// The failures that count towards a job's limit come last, directly before the stop of that job.
+  ///
+  /// The journal may divide many results. If it then lacks the stop, it also lacks a failure that causes it again.
   private mutating func endTasks(with ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
+    let failures = limitedFailures(among: ends)
+    guard !failures.isEmpty else { return record(ends, at: now, into: &effects) }
+    let failedTasks = Set(failures.values.joined().map(\.task))
+    let otherEnds = ends.filter { !failedTasks.contains($0.task) }
+    if !otherEnds.isEmpty { record(otherEnds, at: now, into: &effects) }
+    for (head, jobEnds) in failures.sorted(by: { $0.key < $1.key }) {
+      record(jobEnds, at: now, into: &effects)
+      stopIfFailing(head, at: now.wall, into: &effects)
+    }
+  }
+
+  private mutating func record(_ ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
     let kinds = queue.kinds(of: ends, in: cluster.state)
     commit(.ended(ends), into: &effects)
     if !kinds.isEmpty { queue.requeue(kinds, in: cluster.state) }
@@ -70,7 +85,6 @@ extension MasterCore {
       queue.releaseEnded(task.first, in: &cluster)
     }
     endUnstarted(state.cascade(of: tasks), at: now.wall, into: &effects)
-    for job in failing(ends) { stopIfFailing(job, at: now.wall, into: &effects) }
   }
 
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
@@ -184,16 +198,16 @@ extension MasterCore {
     _ = end(state.jobs.tasks(of: [head]), .jobStopped, at: wall, into: &effects)
   }
 
-  /// Jobs with a limit for failed tasks in which more tasks have failed.
-  private func failing(_ ends: [TaskEnd]) -> [JobNumber] {
-    var heads: Set<JobNumber> = []
+  /// The failures in jobs with a limit for failed tasks, by job.
+  private func limitedFailures(among ends: [TaskEnd]) -> [JobNumber: [TaskEnd]] {
+    var failures: [JobNumber: [TaskEnd]] = [:]
     var job = JobNumber(0)
     for i in ends.indices where ends[i].reason.outcome == .failed {
       job = cluster.state.jobs.job(of: ends[i].task, guess: job)
       let head = cluster.state.jobs[job].head
-      if cluster.state.jobs[head].spec.failuresMax > 0 { heads.insert(head) }
+      if cluster.state.jobs[head].spec.failuresMax > 0 { failures[head, default: []].append(ends[i]) }
     }
-    return heads.sorted()
+    return failures
   }
 
   /// Ends tasks of a job whose dependencies can't be met. `indexRanges`: tasks to check, or `nil` for all.
