@@ -20,7 +20,7 @@ package struct MasterStory {
   /// Commands to racks in the last turn.
   package private(set) var commands: [MasterEffect] = []
   /// Milliseconds since boot.
-  package var time: Int64 = 1_000
+  package var time: Int64
   /// The shapes that the master has defined in each session.
   package private(set) var definedShapes: [SessionNumber: [NumberedShape]] = [:]
   /// The nodes that each session was last told to reserve.
@@ -34,7 +34,12 @@ package struct MasterStory {
     package var attempt: AttemptID
   }
 
-  package init(after journal: [JournalEntry] = [], settings: MasterCore.Settings = .prompt) {
+  package init(
+    after journal: [JournalEntry] = [],
+    settings: MasterCore.Settings = .prompt,
+    time: Int64 = 1_000
+  ) {
+    self.time = time
     core = MasterCore(settings: settings)
     for entry in journal { core.replay(entry) }
     entries = journal

@@ -27,7 +27,7 @@ package struct JobSchedule: Hashable, Sendable {
   package var isPaused = false
   /// Whether only operators may end the pause.
   package var isPausedByOperator = false
-  /// No planned time up to this one runs any more. It never decreases, even if the clock does.
+  /// No planned time up to this one runs any more. It decreases only if the clock is set back by over a day.
   package var handledUntil = WallTime.none
   /// The latest runs, oldest first.
   package var runs: [ScheduleRun] = []

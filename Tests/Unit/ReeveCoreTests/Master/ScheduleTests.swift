@@ -110,4 +110,24 @@ import Testing
     }
     #expect(counts == [1, 0])
   }
+
+  /// Lets a new leader take over whose clock shows a planned time.
+  private mutating func lead(atMinute minute: Int64) {
+    master = MasterStory(after: master.entries, time: 40_000 + 60_000 * minute)
+  }
+
+  @Test mutating func `after a clock that was far ahead, a schedule continues and repeats no run`() throws {
+    try set("s", of: "ada")
+    lead(atMinute: 10_000)
+    master.order(.cancel, "1")
+    lead(atMinute: 1)
+    #expect(master.core.state.jobs.jobs.count == 1)
+    _ = messages(atMinute: 2)
+    #expect(master.core.state.jobs.jobs.count == 2)
+    master.order(.cancel, "2")
+    lead(atMinute: 10_000)
+    #expect(master.core.state.jobs.jobs.count == 2)
+    _ = messages(atMinute: 10_001)
+    #expect(master.core.state.jobs.jobs.count == 3 && master.replayed == master.core.state)
+  }
 }

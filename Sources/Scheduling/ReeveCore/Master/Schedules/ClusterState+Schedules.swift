@@ -14,6 +14,10 @@ extension ScheduleTable {
       let reason = "it was more than \(Quantity.text(limit)) late (--catch-up)"
       return (ScheduleRun(.missed, times, reason: reason), nil)
     }
+    let submitted = schedule.runs.lazy.filter { $0.outcome == .submitted && !$0.isManual }
+    if submitted.contains(where: { $0.times.contains(times.upperBound) }) {
+      return (ScheduleRun(.missed, times, reason: "it has run before the clock was set back"), nil)
+    }
     let earlier = openTimes(of: schedule, through: WallTime(microseconds: latest - 1))
     let reason = "a later run was due, after an outage or a step of the clock"
     return (earlier.map { ScheduleRun(.missed, $0, reason: reason) }, times.upperBound)

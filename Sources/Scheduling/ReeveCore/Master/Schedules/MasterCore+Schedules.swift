@@ -41,6 +41,9 @@ extension MasterCore {
   /// A full disk counts as an outage, because records would fill it further.
   mutating func startDueRuns(at now: Now, into effects: inout [MasterEffect]) {
     guard !cluster.state.schedules.keys.isEmpty, !leadership.isDiskLow else { return }
+    for change in timers.takeCorrections(in: cluster.state.schedules, at: now.machineWall) {
+      record(change, into: &effects)
+    }
     for key in timers.takeDue(in: cluster.state.schedules, at: now.machineWall) {
       handle(.scheduleDue(key), at: now, into: &effects)
     }

@@ -15,13 +15,18 @@ struct ScheduleTimers: Sendable {
   private var timers: [JobSchedule.Key: Timer] = [:]
   /// It may also have replaced timers.
   private var heap = Heap<Timer>()
+  /// No schedule has handled a later time.
+  private var latestHandled = WallTime.none
 
   /// The size of the jobs that one turn submits. This is about a hundred small ones.
   private static let turnBytes = 512 << 10
+  /// A larger step back corrects a wrong clock, as for cron. Schedules wait out a smaller one.
+  private static let stepMax = TimeSpan.seconds(86_400)
 
   private(set) var nextDeadline: Instant?
 
   mutating func update(_ key: JobSchedule.Key, in table: ScheduleTable, notBefore: WallTime = .none) {
+    latestHandled = max(latestHandled, table[key]?.handledUntil ?? .none)
     guard let schedule = table[key], !schedule.isPaused else { return timers[key] = nil }
     let next = table.rules(of: schedule).next(schedule.cron, after: schedule.handledUntil)
     let rank = table.index(of: key) - table.index(of: JobSchedule.Key(user: key.user, name: ""))
@@ -37,6 +42,18 @@ struct ScheduleTimers: Sendable {
     case .set(let schedule): update(schedule.key, in: table)
     case .paused(let key, _), .pausedByOperator(let key), .removed(let key), .ran(let key, _, _):
       update(key, in: table)
+    }
+  }
+
+  /// The changes that let schedules continue from now, after a clock that was far ahead.
+  mutating func takeCorrections(in table: ScheduleTable, at now: WallTime) -> [ScheduleChange] {
+    let limit = WallTime(microseconds: now.microseconds + Self.stepMax.microseconds)
+    guard latestHandled > limit else { return [] }
+    latestHandled = limit
+    return table.keys.compactMap { key in
+      guard var schedule = table[key], schedule.handledUntil > limit else { return nil }
+      schedule.handledUntil = now
+      return .set(schedule)
     }
   }
 
