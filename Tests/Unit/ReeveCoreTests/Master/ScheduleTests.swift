@@ -10,16 +10,17 @@ import Testing
     _ name: String,
     of user: String,
     inputs: [String] = [],
-    events: [MessageEvent] = []
+    events: [MessageEvent] = [],
+    overlap: JobSchedule.Overlap = .skip
   ) throws {
     var job = JobSpec.of(1, id: "")
     job.user = user
     job.templates[0].inputs = inputs
     job.notes.notify.events = events
     job.label(asRunOf: name)
-    master.order(
-      .schedule(.set(JobSchedule(name: name, cron: try CronLine("* * * * *"), zone: "UTC", job: job), .utc))
-    )
+    var schedule = JobSchedule(name: name, cron: try CronLine("* * * * *"), zone: "UTC", job: job)
+    schedule.overlap = overlap
+    master.order(.schedule(.set(schedule, .utc)))
   }
 
   @Test(.slow) mutating func `runs start on time in bounded turns, and users take turns`() throws {
@@ -129,5 +130,19 @@ import Testing
     #expect(master.core.state.jobs.jobs.count == 2)
     _ = messages(atMinute: 10_001)
     #expect(master.core.state.jobs.jobs.count == 3 && master.replayed == master.core.state)
+  }
+
+  @Test(arguments: [JobSchedule.Overlap.replace, .queue])
+  mutating func `only a replaced run doesn't count towards the pending tasks`(overlap: JobSchedule.Overlap)
+    throws
+  {
+    master.turn(.callerSeen(Caller(user: "ada", access: .user, origin: .local)))
+    var change = UserChange(name: "ada")
+    change.limits.pendingTasks = 1
+    master.order(.user(change))
+    try set("s", of: "ada", overlap: overlap)
+    for minute: Int64 in 0...1 { _ = messages(atMinute: minute) }
+    #expect(master.core.state.jobs.jobs.count == (overlap == .replace ? 2 : 1))
+    #expect(master.state(1) == (overlap == .replace ? .cancelled : .queued))
   }
 }

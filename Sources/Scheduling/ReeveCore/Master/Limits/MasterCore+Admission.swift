@@ -120,6 +120,7 @@ extension MasterCore {
     guard !cluster.state.limits.records.isEmpty else { return }
     var request = AddedWork(templates: spec.templates)
     if role == nil { request.pendingTasks = spec.files.reused.runs.reduce(spec.count) { $0 - Int($1.count) } }
+    request.pendingTasks -= cluster.state.pendingCount(replacedBy: spec)
     try admit(request, of: spec.user)
     try admit(bytes: spec.submittedBytes, of: spec.user)
   }

@@ -18,6 +18,15 @@ extension ClusterState {
     return runs
   }
 
+  /// The pending tasks that a new job cancels, if it is a run that replaces others.
+  func pendingCount(replacedBy spec: JobSpec) -> Int {
+    guard spec.addition.isEmpty, let key = spec.scheduleKey, schedules[key]?.overlap == .replace else {
+      return 0
+    }
+    let counts = unfinishedRuns(of: key).map { jobs.counts(of: $0) }
+    return counts.reduce(0) { $0 + $1[.blocked] + $1[.queued] }
+  }
+
   /// Checks a job that a user submits. If it resumes a run, it becomes a run, too.
   func checkingOverlap(of spec: JobSpec) throws(Refusal) -> JobSpec {
     var spec = spec
