@@ -109,4 +109,14 @@ import Testing
     }
     #expect((10...15).contains(count))
   }
+
+  @Test mutating func `the message about a short drain has its reason`() {
+    master.connect()
+    _ = master.place("n1")
+    master.order(.drain(["n1"], within: nil, reason: "fan"))
+    master.order(.resume(["n1"]))
+    master.time += 3_000
+    master.turn()
+    #expect(deliveries.map(\.text) == ["n1 in rack r: fan (resumed again)"])
+  }
 }

@@ -16,6 +16,8 @@ struct MessageComposer: Sendable {
   private var collectionEnds: [MessageEvent: Instant] = [:]
   /// The problems of the unhealthy nodes. Health isn't journaled, so a new leader reports these nodes again.
   private var problems: [NodeNumber: String] = [:]
+  /// The drains that have no message yet. They may have ended meanwhile.
+  private var drains: [NodeNumber: DrainRecord] = [:]
   private var lastID: Int64?
 
   private static let hour = TimeSpan.seconds(3_600)
@@ -112,6 +114,12 @@ struct MessageComposer: Sendable {
     return .occurred(.nodeUnhealthy, sources: [node.number.rawValue])
   }
 
+  /// Keeps the reason of a drain for its message. Call this before the drain changes.
+  mutating func keepDrain(of node: NodeNumber, in state: ClusterState) {
+    guard state.messages.unannounced[.nodeDrained]?.contains(node.rawValue) == true else { return }
+    if let drain = state.registry.drains[node] { drains[node] = drain.record }
+  }
+
   /// Announces the events of the cluster whose collection has ended.
   mutating func announceCollected(in state: ClusterState, at now: Now) -> [MessageChange] {
     MessageEvent.ofSubscriptions.compactMap { event -> MessageChange? in
@@ -123,7 +131,14 @@ struct MessageComposer: Sendable {
       }
       guard let end = collectionEnds[event], end <= now.boot else { return nil }
       collectionEnds[event] = nil
-      let message = OutboundMessage(event, sources: sources.sorted(), problems: problems, in: state)
+      let message = OutboundMessage(
+        event,
+        sources: sources.sorted(),
+        problems: problems,
+        drains: drains,
+        in: state
+      )
+      if event == .nodeDrained { drains = [:] }
       let copies = message.map { Self.copies(of: $0, in: state.messages) } ?? []
       return .announced(
         event,

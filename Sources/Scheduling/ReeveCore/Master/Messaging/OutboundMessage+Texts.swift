@@ -32,10 +32,16 @@ extension OutboundMessage {
     )
   }
 
-  /// Describes events of the cluster. `problems` are those of the unhealthy nodes.
+  /// Describes events of the cluster. `problems` are those of the unhealthy nodes, and `drains` the earlier drains.
   ///
   /// `nil`: the nodes were removed on purpose, their pool is shrinking, or they are healthy again.
-  init?(_ event: MessageEvent, sources: [UInt32], problems: [NodeNumber: String], in state: ClusterState) {
+  init?(
+    _ event: MessageEvent,
+    sources: [UInt32],
+    problems: [NodeNumber: String],
+    drains: [NodeNumber: DrainRecord],
+    in state: ClusterState
+  ) {
     guard event != .newLeader else {
       self.init(event, subject: "The cluster has a new leader", text: "Term: \(state.term)")
       return
@@ -51,9 +57,12 @@ extension OutboundMessage {
       let name = "\(registry[node].name) in rack \(registry[registry[node].rack].name)"
       if event == .nodeUnhealthy { return "\(name): \(problems[node] ?? "")" }
       guard event == .nodeDrained else { return registry[node].isLost ? name : "\(name): back again" }
-      guard let record = registry.drains[node]?.record else { return "\(name): resumed again" }
+      guard let record = registry.drains[node]?.record ?? drains[node] else {
+        return "\(name): resumed again"
+      }
       return name + (record.author.isEmpty ? "" : ", by \(record.author)")
         + (record.reason.isEmpty ? "" : ": \(record.reason)")
+        + (registry.drains[node] == nil ? " (resumed again)" : "")
     }
     if nodes.count > lines.count { lines.append("and \(nodes.count - lines.count) more") }
     let names = nodes.count == 1 ? "Node \(registry[first].name)" : Amounts.count(nodes.count, "node")

@@ -71,6 +71,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     guard !entries.isEmpty else { return }
+    composer.keepDrain(of: node, in: cluster.state)
     for entry in entries { commit(entry, into: &effects) }
     membership.forgetEviction(of: node)
     allocator.noteChange(of: node, cluster)
