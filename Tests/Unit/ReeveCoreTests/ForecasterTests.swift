@@ -70,6 +70,14 @@ import Testing
     #expect(spans(Forecaster(cluster.snapshot, basis: .likely)) == ["-10 90", "never never", "90 110"])
   }
 
+  @Test func `a task that waits for a failure may start after its dependency`() {
+    submit("work", limit: 100)
+    submit("cleanup", limit: 10) {
+      $0.externalDependencies = [ExternalDependency(entry: 0, job: JobID("work"), DependencyKind(.failed))]
+    }
+    #expect(spans() == ["0 100", "later 100"])
+  }
+
   @Test func `distant windows and begin times take few steps`() {
     cluster.execute(
       .windows(

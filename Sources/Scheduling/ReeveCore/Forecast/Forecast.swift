@@ -5,7 +5,7 @@ package struct Forecast: Sendable {
   /// A time, or the reason why there is none. The cases are ordered from the best answer to the worst.
   package enum Estimate: Hashable, Comparable, Sendable {
     case at(WallTime)
-    /// The run has stopped at this time, or the task waits for nodes that haven't come yet.
+    /// The run has stopped at this time, or the task waits for nodes that haven't come yet, or for a failure.
     case notBefore(WallTime)
     /// This task is in the way and has no run time. It may belong to another user.
     case unknown(TaskNumber)

@@ -196,7 +196,9 @@ extension Forecaster: VirtualHost {
 
   package func perform(_ effect: MasterEffect) {
     lastChange = loop.time.boot
-    guard case .record(.calledOff(let ranges, _, let time)) = effect else { return }
-    skipped += ranges.map { Forecast.Row(tasks: $0, span: Forecast.Span(start: .never, end: .at(time))) }
+    guard case .record(.calledOff(let ranges, let reason, let time)) = effect else { return }
+    // Such a task runs if its dependency fails, which it never does here.
+    let start: Forecast.Estimate = reason == .notNeeded ? .notBefore(time) : .never
+    skipped += ranges.map { Forecast.Row(tasks: $0, span: Forecast.Span(start: start, end: .at(time))) }
   }
 }
