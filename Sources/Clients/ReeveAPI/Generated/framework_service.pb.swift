@@ -907,7 +907,7 @@ public nonisolated struct Reeve_Api_V1_InverseOffer: Sendable {
   /// Clears the value of `timeLeft`. Subsequent reads from it will return its default value.
   public mutating func clearTimeLeft() {self._timeLeft = nil}
 
-  /// If true, this takes an announcement of this session back, for example because the drain was cancelled.
+  /// If true, this takes an earlier announcement back, for example because the drain was cancelled.
   /// The tasks can stay, unless they were being stopped already. `time_left` is absent.
   public var rescinded: Bool = false
 

@@ -24,6 +24,8 @@ struct FrameworkSession: Sendable {
   var awaitsArchive = false
   /// The inverse offers of this session.
   var announced: [TaskAttempt: EvictionTable.Eviction] = [:]
+  /// The inverse offers of earlier sessions, until the next one has heard their fate.
+  var formerlyAnnounced: [TaskAttempt: EvictionTable.Eviction] = [:]
   /// Tasks that racks have returned. They are assigned again without an offer.
   var returned = ReturnedTasks()
   /// Tasks with an update to send, in the order of their changes.
@@ -175,6 +177,7 @@ struct FrameworkSession: Sendable {
   mutating func beginStream(_ session: SessionNumber) {
     self.session = session
     disconnectedSince = nil
+    formerlyAnnounced.merge(announced) { $1 }
     announced = [:]
     demands = []
     demandIndexByKey = [:]
@@ -187,7 +190,6 @@ struct FrameworkSession: Sendable {
   mutating func endStream(at now: Instant) {
     session = nil
     disconnectedSince = now
-    announced = [:]
     demands = []
     demandIndexByKey = [:]
     demandBytes = 0

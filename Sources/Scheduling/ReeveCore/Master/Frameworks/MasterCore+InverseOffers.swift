@@ -16,7 +16,9 @@ extension MasterCore {
         uniqueKeysWithValues: evicted[framework, default: []].map { ($0.name, $0.eviction) }
       )
       frameworks[framework].announced = current
-      let spared = known.filter { name, _ in
+      let all = frameworks[framework].formerlyAnnounced.merging(known) { $1 }
+      frameworks[framework].formerlyAnnounced = [:]
+      let spared = all.filter { name, _ in
         current[name] == nil && cluster.state.active[name.task]?.killReason == FailureReason.none
           && (cluster.state.current(name.task, name.attempt) != nil
             || cluster.state.member(name.task, name.attempt) != nil)

@@ -22,6 +22,17 @@ import Testing
     #expect(master.inverseOffers(on: 11) == [offer])
   }
 
+  @Test mutating func `a drain that was cancelled between two sessions is rescinded once`() {
+    master.fillNodes()
+    master.order(.drain(["n3"], within: .seconds(60)))
+    master.turn(.frameworkDisconnected(11))
+    master.order(.resume(["n3"]))
+    master.subscribe("f", on: 13)
+    #expect(master.inverseOffers(on: 13).map(\.isRescinded) == [true])
+    master.subscribe("f", on: 14)
+    #expect(master.inverseOffers(on: 14) == [])
+  }
+
   @Test mutating func `a late start on a drained node is announced, and so is an earlier deadline`() {
     master.fillNodes(starting: [2])
     master.order(.drain(["n1"], within: nil))
