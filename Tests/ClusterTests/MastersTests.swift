@@ -13,7 +13,7 @@ extension ClusterTests.ParallelTests {
     fileprivate struct Master: Decodable {
       var address: String
       var state: String
-      var behind: Int
+      var behind: Int?
       var pid: Int32
     }
 
@@ -42,7 +42,7 @@ extension ClusterTests.ParallelTests {
       var all: [Master] = []
       try await waitUntil("three masters are there") {
         all = try await masters(cluster)
-        return all.count == 3 && all.allSatisfy { $0.behind <= 1 }
+        return all.count == 3 && all.allSatisfy { $0.behind ?? .max <= 1 }
       }
       #expect(all.map(\.state) == ["leading", "standby", "standby"])
       return all

@@ -153,7 +153,9 @@ extension ClusterClient {
   @concurrent package func promote(_ address: String?) async throws -> String {
     // Always names the successor, so that the call can be repeated if the old leader exits before its answer.
     let healthiest = try await masters().dropFirst().min {
-      (MasterFaults(names: $0.faults), $0.lag) < (MasterFaults(names: $1.faults), $1.lag)
+      (MasterFaults(names: $0.faults), $0.catchingUp ? .max : $0.lag) < (
+        MasterFaults(names: $1.faults), $1.catchingUp ? .max : $1.lag
+      )
     }
     let wanted = address ?? healthiest?.address ?? ""
     let successor = try await change {

@@ -69,7 +69,8 @@ struct FailoverScenario: Scenario {
     let end = ContinuousClock.now + Self.timeout
     while ContinuousClock.now < end {
       let masters = try await client.masters()
-      if masters.count == 3, masters.allSatisfy({ $0.lag <= 1 }), let leader = masters.first {
+      if masters.count == 3, masters.allSatisfy({ !$0.catchingUp && $0.lag <= 1 }), let leader = masters.first
+      {
         return leader
       }
       try await Task.sleep(for: .milliseconds(50))

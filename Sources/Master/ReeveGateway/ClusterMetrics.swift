@@ -21,7 +21,11 @@ package struct ClusterMetrics: Sendable {
         )
       }
     }
-    text.add(.behind, by: "master", masters.dropFirst().map { ($0.address, Double($0.behind)) })
+    text.add(
+      .behind,
+      by: "master",
+      masters.dropFirst().map { ($0.address, $0.behind.map(Double.init) ?? .infinity) }
+    )
     text.add(.listeners, Double(feed.listenerCount))
     return text
   }

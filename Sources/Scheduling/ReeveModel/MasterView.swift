@@ -3,8 +3,8 @@ package struct MasterView: Hashable, Sendable {
   /// `host:port`.
   package var address: String
   package var isLeading: Bool
-  /// Number of the leader's turns that this standby hasn't received yet.
-  package var behind: Int
+  /// Number of the leader's turns that this standby hasn't received yet. `nil`: it hasn't caught up since its start.
+  package var behind: Int?
   package var pid: Int
   /// Address of the HTTP API, as `host:port`. Empty: the master doesn't serve HTTP.
   package var http: String
@@ -14,7 +14,7 @@ package struct MasterView: Hashable, Sendable {
   package init(
     address: String,
     isLeading: Bool,
-    behind: Int,
+    behind: Int?,
     pid: Int,
     http: String,
     faults: MasterFaults,

@@ -101,11 +101,12 @@ function ownerCard({ name, tasks, cpus, custom, framework }, kind, colour) {
   );
 }
 
-function masterCard({ address, leader, lag, faults, ...master }, { term, leaderStartTime }, showsVersion) {
+function masterCard({ address, leader, lag, catchingUp, faults, ...master }, { term, leaderStartTime }, showsVersion) {
+  const progress = catchingUp ? 'catching up' : `lag ${count(lag, 'write')}`;
   return h(
     `li.card${leader ? '.leader' : ''}`,
     h('div', h('b', leader ? 'Leader' : 'Standby'), ' ', h('small', named(address))),
-    h('div', leader ? [`term ${term} · since `, time(leaderStartTime)] : `lag ${count(lag, 'write')}`),
+    h('div', leader ? [`term ${term} · since `, time(leaderStartTime)] : progress),
     h('div', faults?.length ? h('b', `impaired: ${faults.join(', ')}`) : 'healthy', showsVersion && ` · ${versionText(master)}`),
   );
 }

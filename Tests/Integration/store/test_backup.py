@@ -82,7 +82,7 @@ def test_a_job_with_the_id_of_a_lost_job_lacks_its_files():
     cluster.close()
 
 
-def test_a_new_standby_is_behind_only_by_the_turns_since_a_restore():
+def test_a_new_standby_has_no_lag_until_it_has_caught_up():
     cluster = Servers()
     store = start_etcd(cluster)
     cluster.start_master(store)
@@ -94,7 +94,7 @@ def test_a_new_standby_is_behind_only_by_the_turns_since_a_restore():
     address = free_address()
     cluster.output("etcdctl", "put", f"/test/masters/{address}", f"1 1 0 {address} -".ljust(256))
     [behind] = [master["behind"] for master in cluster.json("masters") if master["address"] == address]
-    assert 0 < behind < 1000
+    assert behind is None
     cluster.close()
 
 

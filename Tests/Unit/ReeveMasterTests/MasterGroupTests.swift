@@ -31,4 +31,14 @@ import Testing
     request.cancel()
     #expect(await request.value.isEmpty)
   }
+
+  @Test func `a standby has no lag until it has caught up`() async throws {
+    let standby = try StandbyRecord(in: data.path, at: "a:3")
+    defer { withExtendedLifetime(standby) {} }
+    let group = MasterGroup(lease: try FileLease(taking: data.path), position: { 9 }, faults: { [] })
+    group.listens(at: "a:1", http: "a:2")
+    #expect(await group.masters.map(\.behind) == [0, nil])
+    standby.publishPosition(7)
+    #expect(await group.masters.map(\.behind) == [0, 2])
+  }
 }

@@ -443,6 +443,9 @@ public nonisolated struct Reeve_Api_V1_Master: Sendable {
   /// Whether another master has a newer version.
   public var outdated: Bool = false
 
+  /// Whether this standby still reads the journal for the first time. Its `lag` is then unknown.
+  public var catchingUp: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1655,7 +1658,7 @@ nonisolated extension Reeve_Api_V1_Token: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Master"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}http_address\0\u{1}leader\0\u{1}lag\0\u{1}pid\0\u{1}faults\0\u{1}version\0\u{1}outdated\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}http_address\0\u{1}leader\0\u{1}lag\0\u{1}pid\0\u{1}faults\0\u{1}version\0\u{1}outdated\0\u{3}catching_up\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1671,6 +1674,7 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.faults) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.outdated) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.catchingUp) }()
       default: break
       }
     }
@@ -1701,6 +1705,9 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
     if self.outdated != false {
       try visitor.visitSingularBoolField(value: self.outdated, fieldNumber: 8)
     }
+    if self.catchingUp != false {
+      try visitor.visitSingularBoolField(value: self.catchingUp, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1713,6 +1720,7 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.faults != rhs.faults {return false}
     if lhs.version != rhs.version {return false}
     if lhs.outdated != rhs.outdated {return false}
+    if lhs.catchingUp != rhs.catchingUp {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -67,7 +67,9 @@ final class LongRun: Sendable {
       reportMemory(report)
       cluster.observations.recordAnswer(try await cluster.client.jobs())
       // With etcd, the audit reads the journal of a master that is a standby by now.
-      while try await cluster.client.masters().count(where: { $0.lag == 0 }) < setting.masters {
+      while try await cluster.client.masters().count(where: { !$0.catchingUp && $0.lag == 0 })
+        < setting.masters
+      {
         try await Task.sleep(for: Self.sampleInterval)
       }
     } review: { journal in

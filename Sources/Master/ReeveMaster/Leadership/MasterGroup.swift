@@ -56,12 +56,12 @@ package struct MasterGroup: Sendable {
     get async {
       let position = position()
       return await records().enumerated().map { i, record in
-        // A standby reports 0 until it has caught up. The positions that a restore has skipped aren't turns.
-        let behind = (position - min(record.count, position)) % StoreRestore.positionsPerTerm
+        // A standby reports 0 until it has caught up.
+        let behind = record.count == 0 ? nil : Int(position - min(record.count, position))
         return MasterView(
           address: record.address,
           isLeading: i == 0,
-          behind: i == 0 ? 0 : Int(behind),
+          behind: i == 0 ? 0 : behind,
           pid: Int(record.process.pid),
           http: record.http,
           faults: record.faults,

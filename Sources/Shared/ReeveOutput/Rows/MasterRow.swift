@@ -15,6 +15,7 @@ package struct MasterRow: Row {
 
   package var selector: String { master.address }
   package var state: String { isLost ? "lost" : master.leader ? "leading" : "standby" }
+  private var hasLag: Bool { !isLost && !master.catchingUp }
   private var health: String {
     if isLost { return "no answer" }
     return master.faults.isEmpty ? "healthy" : "impaired: " + master.faults.joined(separator: ", ")
@@ -25,7 +26,7 @@ package struct MasterRow: Row {
     [
       Field("address", .text(master.address)),
       Field("state", .text(state)),
-      Field("behind", isLost ? .null : .integer(master.lag)),
+      Field("behind", hasLag ? .integer(master.lag) : .null),
       Field("pid", isLost ? .null : .integer(master.pid)),
       Field("http", .word(master.httpAddress)),
       Field("health", .text(health)),
@@ -44,7 +45,7 @@ package struct MasterRow: Row {
   }
 
   package func cells(at now: WallTime) -> [String] {
-    [master.address, state, isLost ? "-" : "\(master.lag)", health, isLost ? "-" : master.versionCell]
+    [master.address, state, hasLag ? "\(master.lag)" : "-", health, isLost ? "-" : master.versionCell]
   }
   package func wideCells(at now: WallTime) -> [String] {
     [isLost ? "-" : "\(master.pid)", Cell.word(master.httpAddress)]

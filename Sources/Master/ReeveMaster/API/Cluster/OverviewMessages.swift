@@ -49,7 +49,8 @@ extension Reeve_Api_V1_Master {
     address = master.address
     httpAddress = master.http
     leader = master.isLeading
-    lag = Int64(master.behind)
+    lag = Int64(master.behind ?? 0)
+    catchingUp = master.behind == nil
     pid = Int32(clamping: master.pid)
     faults = master.faults.names
     version = master.version
