@@ -33,9 +33,13 @@ def test_a_first_command_leaves_the_only_master_that_it_was_given(cluster):
     assert "ended" in cluster.log("run")
 
 
-def test_a_standby_is_promoted_only_if_it_catches_up(cluster):
+@pytest.mark.parametrize("is_idle", [False, True])
+def test_a_standby_is_promoted_only_if_it_catches_up(cluster, is_idle):
+    cluster.do("run", "--", "true")
+    wait_for("the standby's start", lambda: all(each["behind"] == 0 for each in cluster.json("masters")))
     cluster.standby.send_signal(signal.SIGSTOP)
-    cluster.do("submit", "--", "true")
+    if not is_idle:
+        cluster.do("submit", "--", "true")
     assert "stays behind" in cluster.rejection("masters", "promote", "--connect-timeout=0s")
     assert cluster.server.poll() is None
     cluster.standby.send_signal(signal.SIGCONT)

@@ -116,7 +116,7 @@ package struct MasterGroup: Sendable {
         hint: "wait until `reeve masters` shows it as healthy, or promote another one"
       )
     }
-    if !successor.faults.contains(.journal) { try await awaitCatchUp(of: successor.address) }
+    if !successor.faults.contains(.journal) { try await awaitCatchUp(of: successor) }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
     FileThreads.newQueue().asyncAfter(deadline: .now() + Self.answerTime) {
       lease.handOver(to: successor.address)
@@ -126,18 +126,22 @@ package struct MasterGroup: Sendable {
   }
 
   /// Waits until a standby has read the entries so far. One that hangs would leave the cluster without a leader.
-  private func awaitCatchUp(of address: String) async throws(Refusal) {
+  private func awaitCatchUp(of standby: MasterRecord) async throws(Refusal) {
+    let address = standby.address
     let target = position()
     let deadline = ContinuousClock.now + Self.catchUpTime
     while ContinuousClock.now < deadline, !Task.isCancelled {
       let storedMasters = await onThread { lease.masters() }
-      if storedMasters.contains(where: { $0.address == address && $0.count >= target }) { return }
+      if let latest = storedMasters.first(where: { $0.address == address }), latest.count >= target {
+        // In an idle cluster, a standby can have all entries although it hangs.
+        if etcd != nil || latest.beats != standby.beats { return }
+      }
       try? await Task.sleep(for: .milliseconds(100))
     }
     throw Refusal(
       .unavailable,
       field: "address",
-      "the standby at \(address) stays behind the leader",
+      "the standby at \(address) stays behind the leader, or hangs",
       hint: "check its process and its log, or promote another one"
     )
   }

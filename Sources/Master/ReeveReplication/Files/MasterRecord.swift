@@ -4,7 +4,7 @@ package import ReeveModel
 /// The state of a master in a file that other masters read. It is one line of fixed length, written with one
 /// call:
 ///
-///     PID STARTED COUNT ADDRESS SUCCESSOR HTTP VERSION MACHINE HOST FAULTS
+///     PID STARTED COUNT ADDRESS SUCCESSOR HTTP VERSION MACHINE HOST FAULTS BEATS
 ///
 /// Unknown fields are `-`. Later versions may append fields.
 package struct MasterRecord: Equatable, Sendable {
@@ -24,6 +24,8 @@ package struct MasterRecord: Equatable, Sendable {
   package var host = ""
   /// Set only in etcd, because masters with common files have the same faults.
   package var faults: MasterFaults = []
+  /// Grows while a standby with common files works. In etcd, its lease shows that.
+  package var beats: UInt64 = 0
   package var version = ReleaseVersion.current.description
 
   /// Creates a record for this process.
@@ -53,13 +55,14 @@ package struct MasterRecord: Equatable, Sendable {
     machine = text(7)
     host = text(8)
     faults = MasterFaults(rawValue: UInt8(text(9)) ?? 0)
+    beats = UInt64(text(10)) ?? 0
   }
 
   package var encoded: [UInt8] {
     let fields = [
       "\(process.pid)", "\(process.started)", "\(count)", address.isEmpty ? "-" : address,
       successor.isEmpty ? "-" : successor, http.isEmpty ? "-" : http, version.isEmpty ? "-" : version,
-      machine.isEmpty ? "-" : machine, host.isEmpty ? "-" : host, "\(faults.rawValue)",
+      machine.isEmpty ? "-" : machine, host.isEmpty ? "-" : host, "\(faults.rawValue)", "\(beats)",
     ]
     let line = Array(fields.joined(separator: " ").utf8.prefix(Self.bytes - 1))
     return line + [UInt8](repeating: UInt8(ascii: " "), count: Self.bytes - 1 - line.count) + [

@@ -6,6 +6,9 @@ package final class StandbyRecord: Sendable {
   private let file: Descriptor
   private let record: Mutex<MasterRecord>
 
+  /// An idle standby thus writes about twice a second.
+  private static let beatsPerWrite: UInt64 = 25
+
   /// - Throws: `JournalError`.
   package init(in directory: String, at address: String, http: String = "") throws(JournalError) {
     try Directory.make(Self.folder(directory))
@@ -17,10 +20,11 @@ package final class StandbyRecord: Sendable {
 
   deinit { unlink(file.path) }
 
-  /// Updates the last position of the journal that the standby has.
+  /// Updates the last position of the journal that the standby has, and shows that it works.
   package func publishPosition(_ position: UInt64) {
     record.withLock { record in
-      guard record.count != position else { return }
+      record.beats += 1
+      guard record.count != position || record.beats.isMultiple(of: Self.beatsPerWrite) else { return }
       record.count = position
       try? file.write(record.encoded[...], at: 0)
     }
