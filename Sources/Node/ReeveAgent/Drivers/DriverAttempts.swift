@@ -64,7 +64,7 @@ final class DriverAttempts: Sendable {
     let user = account?.name ?? ""
     let row = DriverAttempt(file: "\(attempt),\(program.name),\(user)", driver: program.name, user: user)
     rows.withLock { $0[attempt] = row }
-    return try caller.files.makeAttemptFile(row.file, for: program.usesEngine ? nil : account)
+    return try caller.files.makeAttemptFile(row.file, for: program.runner(for: account))
   }
 
   /// The line with which the driver has explained a failure. `nil`: none.

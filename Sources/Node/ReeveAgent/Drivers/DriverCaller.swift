@@ -103,7 +103,7 @@ struct DriverCaller: Sendable {
   func environment(of program: DriverProgram, for account: Account?, pull: PullPolicy) throws(FileError)
     -> [String: String]
   {
-    let runner = program.usesEngine ? nil : account
+    let runner = program.runner(for: account)
     let ownPrefix = "REEVE_\(String(program.name.uppercased().map { $0 == "-" || $0 == "." ? "_" : $0 }))_"
     var keptVariables = variables.filter { name, _ in
       if ["PATH", "LANG", "TZ"].contains(name) { return true }

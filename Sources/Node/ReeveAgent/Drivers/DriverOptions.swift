@@ -1,6 +1,7 @@
 import Foundation
 import ReeveCore
 package import ReeveModel
+import ReeveNode
 
 /// The operator's settings for drivers and images.
 package struct DriverOptions: Sendable {
@@ -63,6 +64,9 @@ struct DriverProgram: Sendable {
 
   /// Whether the program runs as the agent instead of the task's user.
   var usesEngine: Bool { DriverSettings.usesEngine(name) }
+
+  /// The account under which the program runs for a task of `account`. `nil`: that of the agent.
+  func runner(for account: Account?) -> Account? { usesEngine ? nil : account }
 
   /// Whether `size` has anything to measure. The other built-in drivers have read-only images, or another disk.
   var mayWriteOutside: Bool { !isBuiltIn || usesEngine }
