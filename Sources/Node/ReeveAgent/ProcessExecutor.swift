@@ -324,11 +324,16 @@ final class ProcessExecutor: Executor {
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     // The task must see the paths that it was given.
     let paths = [directoryOnNode, files.stdout, files.stderr, request.arguments.first].compactMap(\.self)
-    request.rights.hasOwnSharedMemory = !(paths + options.shares.map(\.directory)).contains {
-      $0.hasPrefix("/dev/shm")
-    }
+    request.rights.hasOwnSharedMemory = !(paths + options.shares.map(\.directory)).contains(
+      where: \.isInSharedMemory
+    )
     request.outputFiles = files
     request.umask = template.umask
     return request
   }
+}
+
+extension String {
+  /// Whether this path is `/dev/shm` or leads through it.
+  var isInSharedMemory: Bool { hasPrefix("/") && pathParts.starts(with: ["dev", "shm"]) }
 }

@@ -182,6 +182,12 @@ def test_files_in_the_shared_memory_of_an_ended_task_are_dropped(site):
     support.wait_for("the removal", is_unmounted)
 
 
+def test_a_task_sees_the_shared_memory_of_the_node_however_it_spells_the_path(site):
+    device = site.output("stat", "-c%d", "/dev/shm")
+    assert site.bob.reeve("run", "--", "stat", "-c%d", "/dev/shm") != device
+    assert site.bob.reeve("run", "--", "//dev/./shm/../../usr/bin/stat", "-c%d", "/dev/shm") == device
+
+
 @pytest.mark.parametrize("call", OBJECTS, ids=["memory", "messages", "semaphores", "posix-queue"])
 def test_ipc_objects_end_with_their_task(site, call):
     assert [site.eve.reeve("run", "--", *PYTHON, CALL, call, flags) for flags in ["1777", "0"]] == ["True\n", "False\n"]

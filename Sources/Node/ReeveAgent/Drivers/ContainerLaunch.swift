@@ -87,9 +87,7 @@ struct ContainerLaunch {
       rights.hasOwnTmp = false
       rights.hasOwnSharedMemory = false
     }
-    if container.mounts.contains(where: { $0.source.hasPrefix("/dev/shm") }) {
-      rights.hasOwnSharedMemory = false
-    }
+    if container.mounts.contains(where: \.source.isInSharedMemory) { rights.hasOwnSharedMemory = false }
   }
 
   /// Whether the task can start although the node lacks its directory.
