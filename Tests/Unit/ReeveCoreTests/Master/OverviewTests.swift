@@ -39,6 +39,43 @@ import Testing
     #expect(master.core.violations() == [])
   }
 
+  @Test mutating func `a task that a user retries adds no second wait`() {
+    master.connect()
+    _ = master.place("n1")
+    master.submit(.of(1))
+    for _ in 1...2 {
+      master.offer(Resources(cpuMillis: 1_000))
+      master.report { [start = master.start(1)] in $0.started = [start] }
+      master.report { [end = master.end(1, .exitCode)] in $0.ends = [end] }
+      master.order(.retry(alsoCancelled: false), "j")
+    }
+    let tally = overview().tally
+    #expect(tally.started == 2)
+    #expect(tally.waits.counts.reduce(0, +) == 1)
+  }
+
+  @Test(arguments: [false, true])
+  mutating func `an attempt that returns with its node counts as started once`(isStartReported: Bool) {
+    master.connect()
+    let node = master.place("n1")
+    master.submit(.of(1))
+    master.offer(Resources(cpuMillis: 1_000))
+    let start = master.start(1)
+    if isStartReported { master.report { $0.started = [start] } }
+    master.report { [lost = master.lost(1)] in
+      $0.nodes = [NodeStatus(number: node, name: "n1", state: .lost)]
+      $0.lost = [lost]
+    }
+    master.report {
+      $0.nodes = [NodeStatus(number: node, name: "n1", state: .up)]
+      $0.started = [start]
+    }
+    #expect(master.entries.contains(.resumed([start])))
+    let tally = overview().tally
+    #expect(tally.started == 1)
+    #expect(tally.waits.counts.reduce(0, +) == 1)
+  }
+
   @Test mutating func `tasks are listed by node`() {
     master.connect()
     let node = master.place("n1")
