@@ -46,3 +46,10 @@ def test_habits_from_sbatch_are_named(api_cluster):
     assert "--stdout" in warnings(api_cluster, "submit", "--dry-run", "--output=job.log", script)
     rejected = api_cluster.try_reeve("submit", "--output=job-%j.log", script)
     assert rejected.returncode == 2 and "sbatch" in rejected.stderr
+
+
+def test_env_all_passes_no_variable_of_an_enclosing_job_to_a_script_for_slurm(api_cluster):
+    script, output = api_cluster.directory / "inner.sh", api_cluster.directory / "inner.out"
+    script.write_text(f'#!/bin/sh\n#SBATCH --export=NONE -o {output}\necho "$COLOUR ${{SLURM_ARRAY_TASK_ID:-unset}}"\n')
+    api_cluster.output("env", "COLOUR=red", "SLURM_ARRAY_TASK_ID=4", "reeve", "submit", "--wait", "--env-all", script)
+    assert output.read_text() == "red unset\n"

@@ -228,7 +228,7 @@ struct Submit: Command {
   private func job(fromFile file: String, _ bytes: [UInt8], _ addition: OpenOptions.Addition?) throws
     -> JobSpec
   {
-    let submitter = try task.submitterContext()
+    let submitter = try task.submitterContext(task.variableChoice)
     let fileOptions = try task.fileOptions(parameters: options.parameters)
     var job: JobSpec
     do {

@@ -15,14 +15,14 @@ extension TaskOptions {
   func job(
     command: [String],
     called base: String,
-    inheriting variables: VariableChoice = .usual
+    inheriting variables: VariableChoice? = nil
   ) throws -> JobSpec {
     // A whole script in one word is too long for a name, or has several lines.
     let isLine =
       base.utf8.count <= Limits.nameBytes && base.unicodeScalars.allSatisfy { $0.isPrintable || $0 == " " }
     let ownName = name ?? (isLine ? base : "task")
     var job = JobSpec(id: try jobID(), name: ownName, labels: try jobLabels())
-    job.templates = [try template(command, in: try submitterContext(variables))]
+    job.templates = [try template(command, in: try submitterContext(variables ?? variableChoice))]
     job.append(
       name: TaskName.isValid(base) ? base : "task",
       template: 0,

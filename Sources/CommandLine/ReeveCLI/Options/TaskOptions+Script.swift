@@ -39,7 +39,8 @@ extension SubmitOptions {
     if !task.sandbox { task.directory = task.directory ?? request[.chdir]?.value }
     // `--memory-max` needs the memory that the task starts with.
     if task.memoryMax != nil { task.memory = task.memory ?? request.memoryBytes }
-    var job = try task.job(command: [], called: name, inheriting: request.variableChoice)
+    let variables = task.envAll ? .allButSlurm : request.variableChoice
+    var job = try task.job(command: [], called: name, inheriting: variables)
     try arrayOptions.apply(to: &job)
     var inventory: ClusterInventory?
     if request.needsInventory, !dryRun || resuming.resume != nil {
