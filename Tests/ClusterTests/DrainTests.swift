@@ -29,6 +29,11 @@ extension ClusterTests.ParallelTests {
         }
         let unknown = try await cluster.reeve("nodes", "drain", first, "nowhere")
         #expect(unknown.status == 4 && unknown.stderr.contains("reeve: node \"nowhere\""), "\(unknown)")
+        for verb in ["drain", "resume"] {
+          let typo = try await cluster.reeve("nodes", verb, "--json", "--rack", "rack-0", "--rack", "typo")
+            .error()
+          #expect(typo.field == "--rack" && typo.message.contains("typo"), "\(typo)")
+        }
         #expect(try await state(first) == "up")
 
         let drained = try await cluster.reeve("nodes", "drain", first, "--deadline", "1s")

@@ -171,7 +171,8 @@ extension ClusterClient {
 }
 
 extension Refusal {
+  /// `names` has fields without indices, because an argument stands for all elements of a list.
   fileprivate func withField(from names: [String: String]) -> Refusal {
-    Refusal(code, field: names[field] ?? field, message, hint: hint)
+    Refusal(code, field: names[field.replacing(/\[\d+\]/, with: "")] ?? field, message, hint: hint)
   }
 }

@@ -68,7 +68,7 @@ struct DrainNodes: Command {
     }
     let request = Reeve_Api_V1_DrainNodesRequest.with {
       $0.nodes = selection.nodes.unpacked
-      $0.racks = selection.rack.unpacked
+      $0.racks = selection.racks.unpacked
       $0.all = selection.all
       $0.reason = reason ?? ""
       if let deadline { $0.deadline = Google_Protobuf_Duration(deadline) }
@@ -76,7 +76,7 @@ struct DrainNodes: Command {
       if let duration { $0.duration = Google_Protobuf_Duration(duration) }
     }
     let fields = [
-      "deadline": "within", "start_time": "--at", "racks[0]": "--rack", "duration": "--for",
+      "deadline": "within", "start_time": "--at", "racks": "--rack", "duration": "--for",
       "reason": "--reason",
     ]
     let response = try await connection.change(fields: fields) {

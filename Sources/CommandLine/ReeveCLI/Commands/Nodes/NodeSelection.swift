@@ -8,16 +8,19 @@ struct NodeSelection: ParsableArguments {
   )
   var nodes: [String] = []
 
-  @Option(help: ArgumentHelp("Select the nodes of a rack (repeatable)", valueName: "name"))
-  var rack: [String] = []
+  @Option(
+    name: .customLong("rack"),
+    help: ArgumentHelp("Select the nodes of a rack (repeatable)", valueName: "name")
+  )
+  var racks: [String] = []
 
   @Flag(help: "Select all nodes")
   var all = false
 
   func check() throws {
-    guard [!nodes.isEmpty, !rack.isEmpty, all].count(where: { $0 }) == 1 else {
+    guard [!nodes.isEmpty, !racks.isEmpty, all].count(where: { $0 }) == 1 else {
       throw UsageError(
-        nodes.isEmpty && rack.isEmpty ? "no node given" : "names, --rack and --all exclude each other",
+        nodes.isEmpty && racks.isEmpty ? "no node given" : "names, --rack and --all exclude each other",
         hint: "use either names from `reeve nodes`, --rack or --all"
       )
     }

@@ -42,12 +42,12 @@ struct ResumeNodes: Command {
     }
     let request = Reeve_Api_V1_ResumeNodesRequest.with {
       $0.nodes = selection.nodes.unpacked
-      $0.racks = selection.rack.unpacked
+      $0.racks = selection.racks.unpacked
       $0.all = selection.all
       $0.cancelWindows = cancelWindows
       if let at { $0.windowTime = Google_Protobuf_Timestamp(at) }
     }
-    let response = try await connection.change(fields: ["window_time": "--at", "racks[0]": "--rack"]) {
+    let response = try await connection.change(fields: ["window_time": "--at", "racks": "--rack"]) {
       try await $0.nodes.resumeNodes(request, options: $0.options)
     }
     let count = Int(response.resumedCount)
