@@ -20,7 +20,8 @@ struct AwaitWarning: Command {
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    let (reason, remainingTime) = try connection.line().awaitWarning()
+    let agent = try connection.connectToAgent()
+    let (reason, remainingTime) = try agent.awaitWarning()
     StandardOutput.write("\(reason) \(Quantity.text(remainingTime))\n")
     return ExitStatus.done
   }

@@ -22,7 +22,7 @@ struct InsideTask: ParsableCommand {
 
 extension ConnectTimeoutOption {
   /// Connects to the agent of the task that this process belongs to.
-  func line() throws -> TaskSocketClient {
+  func connectToAgent() throws -> TaskSocketClient {
     try TaskSocketClient(ProcessInfo.processInfo.environment, outagePolicy: try outagePolicy)
   }
 }

@@ -22,7 +22,8 @@ struct PublishFiles: Command {
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    try connection.line().publish(paths)
+    let agent = try connection.connectToAgent()
+    try agent.publish(paths)
     return ExitStatus.done
   }
 }

@@ -29,7 +29,8 @@ struct ReportProgress: Command {
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    try connection.line().reportProgress(try progress())
+    let agent = try connection.connectToAgent()
+    try agent.reportProgress(try progress())
     return ExitStatus.done
   }
 }

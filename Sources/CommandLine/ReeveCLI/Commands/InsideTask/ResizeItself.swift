@@ -29,7 +29,8 @@ struct ResizeItself: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    StandardOutput.write(try connection.line().resize(size.change).line + "\n")
+    let agent = try connection.connectToAgent()
+    StandardOutput.write(try agent.resize(size.change).line + "\n")
     return ExitStatus.done
   }
 }

@@ -20,7 +20,8 @@ struct SaveCheckpoint: Command {
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    try connection.line().saveCheckpoint()
+    let agent = try connection.connectToAgent()
+    try agent.saveCheckpoint()
     return ExitStatus.done
   }
 }

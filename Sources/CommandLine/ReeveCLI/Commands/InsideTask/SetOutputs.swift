@@ -25,20 +25,22 @@ struct SetOutputs: Command {
   func validate() throws { _ = try outputs() }
 
   private func outputs() throws(Refusal) -> TaskOutputs {
-    var outputs = TaskOutputs()
-    for text in values {
-      guard let value = TaskTemplate.Variable(parsing: text) else {
+    let variables = try values.map { text throws(Refusal) in
+      guard let variable = TaskTemplate.Variable(parsing: text) else {
         throw Refusal(.invalid, "invalid value \(text.quoted)", hint: "write KEY=VALUE, such as rows=1042")
       }
-      try outputs.set([value])
+      return variable
     }
+    var outputs = TaskOutputs()
+    try outputs.set(variables)
     return outputs
   }
 
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    try connection.line().set(try outputs())
+    let agent = try connection.connectToAgent()
+    try agent.set(try outputs())
     return ExitStatus.done
   }
 }
