@@ -28,7 +28,7 @@ extension Simulate {
     }
     if let cells = workloads.shares, workloads.forecast {
       for cell in try ShareMatrix.numbers(in: cells) {
-        let accuracy = try ForecastAccuracy(of: ShareCell.matrix[cell - 1], seed: first)
+        let accuracy = try ForecastAccuracy(of: ShareCell.matrix[cell - 1], seed: firstSeed)
         let count = accuracy.waits.count
         let exact = accuracy.exactCount
         let fields = [("cell", cell), ("starts", count), ("within_1s", exact)].map {
@@ -38,7 +38,7 @@ extension Simulate {
         StandardOutput.line(workloads.output.json ? JSON.line(.object(fields)) : text)
       }
     } else if let cells = workloads.shares {
-      let matrix = try ShareMatrix(running: cells, seed: first)
+      let matrix = try ShareMatrix(running: cells, seed: firstSeed)
       for line in workloads.output.json ? matrix.jsonLines : matrix.lines { StandardOutput.line(line) }
     }
     return ExitStatus.done
@@ -82,14 +82,14 @@ extension Simulate {
       )
       pods.usesWholeGPUs = workloads.wholeGpus
       pods.hasConstraints = workloads.gpuModels
-      pods.seed = first
+      pods.seed = firstSeed
       return pods
     case .blocks:
       var blocks = BlockWorkload(blocks: workloads.blocks ?? 1)
       blocks.nodes = nodes ?? blocks.nodes
       blocks.replicas = workloads.replicas ?? blocks.replicas
       blocks.runTimes = workloads.runTime ?? blocks.runTimes
-      blocks.seed = first
+      blocks.seed = firstSeed
       blocks.usesPreferences = workloads.prefer
       return blocks
     }

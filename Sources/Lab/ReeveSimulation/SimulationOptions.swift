@@ -185,7 +185,7 @@ package func simulate(_ worlds: [SimulationOptions]) async -> SimulationSummary 
 /// The number of seeds until the checkers find a planted bug. `nil`: no seed of `atMost` shows it.
 package func seedsUntilFound(_ bug: PlantedBug, from first: UInt64, atMost: Int) -> Int? {
   (0..<atMost).first { offset in
-    var world = World(SimulationOptions(seed: first + UInt64(offset), bug: bug))
+    var world = World(SimulationOptions(seed: first &+ UInt64(offset), bug: bug))
     world.run()
     return world.invariants.findings.contains { bug.invariant == nil || $0.invariant == bug.invariant }
   }.map { $0 + 1 }

@@ -26,8 +26,8 @@ package struct Simulate: ParsableCommand, Sendable {
   @OptionGroup package var workloads: WorkloadOptions
 
   @Option(help: ArgumentHelp("First seed (default: 1)", valueName: "n")) package var seed: UInt64?
-  @Option(help: ArgumentHelp("Number of seeds to run (default: 1)", valueName: "n")) package var seeds:
-    UInt64?
+  @Option(help: ArgumentHelp("Number of seeds to run (default: 1)", valueName: "n"))
+  package var seeds: UInt64?
   @Option(
     help: ArgumentHelp("Number of nodes (default: by the seed or the workload)", valueName: "n")
   ) package var nodes: Int?
@@ -40,8 +40,8 @@ package struct Simulate: ParsableCommand, Sendable {
     )
   )
   var rackList: String?
-  @Option(help: ArgumentHelp("Number of jobs in each cluster (default: by the seed)", valueName: "n")) package
-    var jobs: Int?
+  @Option(help: ArgumentHelp("Number of jobs in each cluster (default: by the seed)", valueName: "n"))
+  package var jobs: Int?
   @Flag(name: .customLong("pools"), help: "Add pools, whose machines come late, never or twice")
   package var hasPools = false
   @Flag(name: .customLong("gangs"), help: "Add tasks on several nodes") package var hasGangs = false
@@ -57,55 +57,72 @@ package struct Simulate: ParsableCommand, Sendable {
 
   package init() {}
 
+  // These limits keep a mistyped number from filling the memory.
+  private static let seedsMax: UInt64 = 1_000_000
+  private static let jobsMax = 100_000
+  private static let racksMax = 1_000
+  private static let blocksMax = 1_000_000
+  private static let replicasMax = 10
+
   package func validate() throws {
     let racks = try racks()
-    var sizes: [(String, Int?, Int)] = [
-      ("--nodes", nodes, VirtualOptions.nodesMax), ("--jobs", jobs, 100_000),
-      ("--cores", workloads.cores, Int(Limits.cpuMillis / 1_000)), ("--max-jobs", workloads.maxJobs, .max),
-      ("--blocks", workloads.blocks, 1_000_000), ("--replicas", workloads.replicas, 10),
-    ]
-    sizes += racks.map { ("--racks", $0, 1_000) }
-    for case (let name, let value?, let limit) in sizes {
-      guard value >= 1 else { throw UsageError.outOfRange(name, value, use: "1 or more") }
-      guard value <= limit else {
-        throw UsageError.outOfRange(name, value, use: "at most \(limit)")
-      }
+    try Self.check("--nodes", nodes, atMost: VirtualOptions.nodesMax)
+    try Self.check("--jobs", jobs, atMost: Self.jobsMax)
+    try Self.check("--cores", workloads.cores, atMost: Int(Limits.cpuMillis / 1_000))
+    try Self.check("--max-jobs", workloads.maxJobs, atMost: .max)
+    try Self.check("--blocks", workloads.blocks, atMost: Self.blocksMax)
+    try Self.check("--replicas", workloads.replicas, atMost: Self.replicasMax)
+    for count in racks { try Self.check("--racks", count, atMost: Self.racksMax) }
+    try Self.check("--seeds", seeds, atMost: Self.seedsMax)
+    if firstSeed.addingReportingOverflow(seedCount - 1).overflow {
+      throw UsageError.outOfRange("--seeds", seedCount, use: "fewer, so that the last seed fits into 64 bits")
     }
-    guard count >= 1 else { throw UsageError.outOfRange("--seeds", count, use: "1 or more") }
-    guard !first.addingReportingOverflow(count - 1).overflow else {
-      throw UsageError.outOfRange("--seeds", count, use: "fewer, so that the last seed fits into 64 bits")
-    }
-    try rejectUnusedOptions(racks: racks)
+    for use in optionUses(racks: racks) where use.isGiven { try checkUse(of: use.name, by: use.kinds) }
     if !workloads.chosen.isEmpty { try workloads.check(nodes: nodes, racks: racks) }
   }
 
-  private func rejectUnusedOptions(racks: [Int]) throws {
-    var usedOptions = workloads.optionUses
-    usedOptions += [
-      ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]), ("--seeds", seeds != nil, [.faults]),
-      ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),
-      ("--power-cuts", hasPowerCuts, [.faults]), ("--gangs", hasGangs, [.faults]),
+  private static func check<Count: BinaryInteger>(_ option: String, _ value: Count?, atMost limit: Count)
+    throws
+  {
+    guard let value else { return }
+    guard value >= 1 else { throw UsageError.outOfRange(option, value, use: "1 or more") }
+    guard value <= limit else { throw UsageError.outOfRange(option, value, use: "at most \(limit)") }
+  }
+
+  /// The options, each with the kinds of simulation that use it.
+  private func optionUses(racks: [Int]) -> [(name: String, isGiven: Bool, kinds: [SimulationKind])] {
+    workloads.optionUses + [
+      ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]),
+      ("--seeds", seeds != nil, [.faults]),
+      ("--jobs", jobs != nil, [.faults]),
+      ("--pools", hasPools, [.faults]),
+      ("--trace", isTraced, [.faults]),
+      ("--power-cuts", hasPowerCuts, [.faults]),
+      ("--gangs", hasGangs, [.faults]),
       ("--bit-flips", hasBitFlips, [.faults]),
       ("--planted-bug", plantedBug != nil, [.faults]),
       ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks]),
       ("--racks", !racks.isEmpty, [.faults] + SimulationKind.workloads),
       ("a list in --racks", racks.count > 1, SimulationKind.workloads),
     ]
-    for (name, isGiven, kinds) in usedOptions where isGiven {
-      if workloads.chosen.isEmpty, !kinds.contains(.faults) {
-        let needed = kinds.count > 2 ? "a file or --blocks" : kinds.map(\.rawValue).joined(separator: " or ")
-        throw UsageError(
-          "\(name) needs \(needed)",
-          hint: "add that, or leave out the option"
-        )
-      }
-      if let other = workloads.chosen.first(where: { !kinds.contains($0.kind) }) {
-        let file = workloads.files.contains(other.name) ? " (\(other.name.quoted))" : ""
-        throw UsageError(
-          "\(name) can't be used with \(other.kind.rawValue)\(file)",
-          hint: "leave out one of them"
-        )
-      }
+  }
+
+  /// Rejects an option that the chosen simulation would ignore.
+  private func checkUse(of option: String, by kinds: [SimulationKind]) throws {
+    if workloads.chosen.isEmpty, !kinds.contains(.faults) {
+      let suitsAllWorkloads = SimulationKind.workloads.allSatisfy(kinds.contains)
+      let needed = suitsAllWorkloads ? "a file or --blocks" : kinds.map(\.rawValue).joined(separator: " or ")
+      throw UsageError("\(option) needs \(needed)", hint: "add that, or leave out the option")
+    }
+    if let other = workloads.chosen.first(where: { !kinds.contains($0.kind) }) {
+      let file = workloads.files.contains(other.name) ? " (\(other.name.quoted))" : ""
+      throw UsageError(
+        "\(option) can't be used with \(other.kind.rawValue)\(file)",
+        hint: "leave out one of them"
+      )
+    }
+    if plantedBug != nil, !["--planted-bug", "--seed"].contains(option) {
+      throw UsageError.conflict("--planted-bug", option)
     }
   }
 
@@ -122,8 +139,6 @@ package struct Simulate: ParsableCommand, Sendable {
     }
   }
 
-  /// The first seed.
-  package var first: UInt64 { seed ?? 1 }
-  /// The number of seeds.
-  package var count: UInt64 { seeds ?? 1 }
+  package var firstSeed: UInt64 { seed ?? 1 }
+  package var seedCount: UInt64 { seeds ?? 1 }
 }
