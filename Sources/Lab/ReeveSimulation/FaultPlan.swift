@@ -51,40 +51,42 @@ package enum Fault: Int, Sendable, CaseIterable {
 struct FaultPlan: Sendable {
   var schedule: [(time: Instant, fault: Fault)] = []
   var healsAt: Instant
-  /// The time at which all accepted tasks must have ended.
+  /// The time at which all accepted tasks must have ended. `World.heal` sets it, once it knows the work left.
   var deadline: Instant
   var isHealed = false
   /// Whether outputs of tasks vanish from nodes.
   var losesOutputs = false
-  /// The share of slow messages, and their longest delay.
-  var slowMessages = 0.0
-  var slowestMessage = TimeSpan.milliseconds(10)
+  var slowMessageShare = 0.0
+  var messageDelayMax = TimeSpan.milliseconds(10)
 
   /// The time in which processes restart and connect again.
   static let settlingTime = TimeSpan.seconds(5)
   var settlesAt: Instant { healsAt + Self.settlingTime }
 
   /// Draws the kinds of faults and their number, so that some simulations have only one kind.
-  init(_ options: SimulationOptions, _ chance: inout Generator) {
-    let length = TimeSpan.seconds(Int64(chance.within(20...90)))
+  init(_ options: SimulationOptions, _ random: inout Generator) {
+    let length = TimeSpan.seconds(Int64(random.within(20...90)))
     healsAt = Instant(microseconds: 0) + length
     deadline = healsAt
     guard options.faults else {
       healsAt = Instant(microseconds: 0)
       return
     }
-    if chance.chance(0.5) {
-      slowMessages = chance.fraction() * 0.2
-      slowestMessage = chance.skewedSpan(.milliseconds(10), .seconds(10))
+    if random.chance(0.5) {
+      slowMessageShare = random.fraction() * 0.2
+      messageDelayMax = random.skewedSpan(.milliseconds(10), .seconds(10))
     }
-    for fault in Fault.allCases where chance.chance(0.5) {
-      for _ in 0..<chance.within(1...8) {
-        schedule.append((Instant(microseconds: 0) + chance.span(.zero, length), fault))
+    for fault in Fault.allCases where random.chance(0.5) {
+      for _ in 0..<random.within(1...8) {
+        schedule.append((Instant(microseconds: 0) + random.span(.zero, length), fault))
       }
     }
     // With all faults, few windows would reach their nodes.
     if options.hasWindows {
-      schedule.removeAll { ![.masterDeath, .clockJump].contains($0.fault) && $0.time.microseconds % 4 != 0 }
+      schedule = schedule.filter { time, fault in
+        // The time is random, so this keeps a quarter without another draw.
+        fault == .masterDeath || fault == .clockJump || time.microseconds.isMultiple(of: 4)
+      }
     }
     schedule.sort { $0.time < $1.time }
     losesOutputs = options.seed.isMultiple(of: 3)

@@ -260,7 +260,7 @@ extension World {
   mutating func heal() {
     addTrace(.master, 63, "all is well from now on")
     faults.isHealed = true
-    faults.slowMessages = 0
+    faults.slowMessageShare = 0
     partitions.removeAll()
     master.syncMax = .milliseconds(8)
     master.diesInSync = false

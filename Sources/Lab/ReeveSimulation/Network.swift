@@ -100,11 +100,11 @@ struct AdmissionQueue: Sendable {
 extension World {
   /// Draws the delay of a message.
   mutating func delay() -> TimeSpan {
-    guard random.chance(faults.slowMessages) else {
+    guard random.chance(faults.slowMessageShare) else {
       return random.skewedSpan(.microseconds(100), .milliseconds(4))
     }
     invariants.tally[.lateMessages] += 1
-    return random.span(.milliseconds(1), faults.slowestMessage)
+    return random.span(.milliseconds(1), faults.messageDelayMax)
   }
 
   /// The longest delay when a stream opens. Agents wait longer than that before they give up.

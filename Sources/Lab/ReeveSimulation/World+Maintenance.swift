@@ -82,7 +82,7 @@ extension World {
     let path = pathToLeader(of: agentIndex)
     let wall = wallClock(of: .agent(agentIndex))
     if !path.isEmpty, periods.count < 2 { planWindow(of: agentIndex) }
-    let enough = 4 + Int(4 * faults.slowestMessage.seconds)
+    let enough = 4 + Int(4 * faults.messageDelayMax.seconds)
     check.ticks = periods.reduce(into: [:]) { ticks, period in
       let count = check.ticks[period, default: 0]
       ticks[period] = count >= enough || !path.isEmpty && path == check.path ? count + 1 : 0
