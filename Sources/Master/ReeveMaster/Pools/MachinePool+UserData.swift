@@ -7,7 +7,8 @@ extension MachinePool {
   /// The invitation reaches the agent in a variable, because all users of a machine can read command lines.
   package func userData(invitation: String, storage: MachineStorage? = nil) -> String {
     let defaults = (storage?.variables ?? [:]).sorted { $0.key < $1.key }
-      .map { "[ -n \"${\($0.key):-}\" ] || export \($0.key)=\($0.value.shellWord)\n" }
+      .map { "[ -n \"${\($0.key):-}\" ] || export \($0.key)=\($0.value.shellWord)" }
+    let exports = defaults + ["export REEVE_JOIN=\(invitation.shellWord)"]
     let options = (storage.map { ["--storage", $0.url] } ?? []) + agentOptions
     return """
       #!/bin/sh
@@ -18,18 +19,21 @@ extension MachinePool {
       \(machineOptions.joined(separator: "\n"))
       mkdir -p "$data"
       \(packageURL.isEmpty ? "reeve=reeve" : downloadScript)
-      \(defaults.joined())export REEVE_JOIN=\(invitation.shellWord)
+      \(exports.joined(separator: "\n"))
       exec "$reeve" agent --name "$name" --data "$data" \(options.map(\.shellWord).joined(separator: " ")) "$@"
 
       """
   }
 
+  /// Downloads, checks and unpacks the package, and sets `$reeve` to its program.
+  ///
   /// It tries several times, because the network of a new machine may not be ready.
   private var downloadScript: String {
     """
     url=\(packageURL.shellWord)
     download() {
-      if command -v curl >/dev/null; then curl -fsSL --connect-timeout 20 -o "$1" -- "$url"
+      if command -v curl >/dev/null; then
+        curl -fsSL --connect-timeout 20 --speed-limit 1 --speed-time 20 -o "$1" -- "$url"
       else wget -q -T 20 -O "$1" -- "$url"; fi
     }
     for pause in 1 2 4 8 16 none; do
@@ -65,7 +69,7 @@ extension MachinePool {
   }
 
   private var unnamedGPUs: CustomResourceAmount? {
-    units.first { $0.name == "gpu" && $0.ids.isEmpty && $0.count > 0 }
+    units.first { $0.name == CustomResourceAmount.gpuName && $0.ids.isEmpty && $0.count > 0 }
   }
 
   /// The node offers exactly the resources for which its machine was ordered.
