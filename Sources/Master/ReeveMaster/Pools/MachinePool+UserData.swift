@@ -63,7 +63,8 @@ extension MachinePool {
     if let gpus = unnamedGPUs {
       // Tasks find their GPUs by IDs. A batch system gives a job only some GPUs of the machine.
       let ids = "${CUDA_VISIBLE_DEVICES:-${ROCR_VISIBLE_DEVICES:-0-\(gpus.count - 1)}}"
-      commands.append(#"set -- --resource "gpu=[\#(ids)]" "$@""#)
+      commands.append(#"gpus=$(echo "\#(ids)" | cut -d , -f 1-\#(gpus.count))"#)
+      commands.append(#"set -- --resource "gpu=[$gpus]" "$@""#)
     }
     return commands
   }
