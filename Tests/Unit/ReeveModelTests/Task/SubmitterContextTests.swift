@@ -39,4 +39,10 @@ import Testing
     #expect(sandboxed.directory(of: task(in: "data")) == "/home/ann/data")
     #expect(here.directory(of: task(in: nil), isSandboxed: true) == nil)
   }
+
+  @Test(arguments: ["/data/home", "/my data/home"])
+  func `a variable that Reeve has marked isn't passed on`(value: String) {
+    let list = GeneratedVariables.mark(of: "HOME", value: value)
+    #expect(GeneratedVariables.removing(list, from: ["HOME": value, "A": "b"]) == ["A": "b"])
+  }
 }
