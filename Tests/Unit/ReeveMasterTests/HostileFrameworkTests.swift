@@ -131,12 +131,12 @@ private struct AttackedMaster {
       #expect(!refusal.message.isEmpty)
     case nil: Issue.record("\(request) is not answered")
     }
-    note()
+    recordEffects()
     // The framework has no session after `tearDown`, so it subscribes again.
     if case .tearDown = request { subscribe() }
   }
 
-  private mutating func note() {
+  private mutating func recordEffects() {
     offers += story.offered(on: bad)
     updates += story.updates(on: bad).map(\.id)
     for effect in story.sent {
@@ -152,9 +152,9 @@ private struct AttackedMaster {
       report.started = tasks.map { story.start($0) }
       report.ends = ends.map { story.end($0) }
     }
-    note()
+    recordEffects()
     story.offer(.cores(16 - (tasks.count - ends.count), memory: 64))
-    note()
+    recordEffects()
   }
 
   private mutating func message() -> Request {

@@ -7,7 +7,7 @@ import Testing
   private let second: AttemptID = 2
   private var buffer = InputBuffer(keptMax: 8)
 
-  private mutating func note(_ attempt: AttemptID, _ taken: UInt64, isClosed: Bool = false) throws {
+  private mutating func recordReceipt(_ attempt: AttemptID, _ taken: UInt64, isClosed: Bool = false) throws {
     try buffer.recordReceipt(InputBuffer.Receipt(attempt: attempt, taken: taken, isClosed: isClosed))
   }
 
@@ -22,42 +22,42 @@ import Testing
     buffer.append(Array("abcdef".utf8))
     #expect(buffer.next(atMost: 4) == piece(.none, 0, "abcd"))
     // The task isn't running yet.
-    try note(.none, 0)
+    try recordReceipt(.none, 0)
     #expect(buffer.next(atMost: 4) == piece(.none, 0, "abcd"))
-    try note(first, 3)
+    try recordReceipt(first, 3)
     #expect(buffer.next(atMost: 4) == piece(first, 3, "def"))
-    try note(first, 6)
+    try recordReceipt(first, 6)
     #expect(buffer.next(atMost: 4) == nil)
     buffer.finish()
     #expect(buffer.next(atMost: 4) == piece(first, 6, "", isLast: true))
-    try note(first, 6, isClosed: true)
+    try recordReceipt(first, 6, isClosed: true)
     #expect(buffer.next(atMost: 4) == nil && buffer.question == piece(first, 6, ""))
   }
 
   @Test mutating func `another attempt gets everything again`() throws {
     buffer.append(Array("abcd".utf8))
     buffer.finish()
-    try note(first, 4, isClosed: true)
-    try note(second, 0)
+    try recordReceipt(first, 4, isClosed: true)
+    try recordReceipt(second, 0)
     #expect(buffer.next(atMost: 9) == piece(second, 0, "abcd", isLast: true))
   }
 
   @Test mutating func `a client that was started again sends only what the task lacks`() throws {
     buffer.append(Array("ab".utf8))
-    try note(first, 3)
+    try recordReceipt(first, 3)
     #expect(buffer.next(atMost: 4) == nil)
     buffer.append(Array("cd".utf8))
     #expect(buffer.next(atMost: 4) == piece(first, 3, "d"))
     buffer.finish()
-    try note(first, 6)
+    try recordReceipt(first, 6)
     #expect(buffer.next(atMost: 4) == piece(first, 6, "", isLast: true))
   }
 
   @Test mutating func `if the beginning isn't kept any more, another attempt is refused`() throws {
     buffer.append(Array("abcdefghi".utf8))
-    try note(first, 9)
+    try recordReceipt(first, 9)
     buffer.append(Array("j".utf8))
     #expect(buffer.next(atMost: 4) == piece(first, 9, "j"))
-    #expect(throws: Refusal.self) { try note(second, 0) }
+    #expect(throws: Refusal.self) { try recordReceipt(second, 0) }
   }
 }

@@ -21,10 +21,10 @@ import Testing
   private mutating func add(_ name: String, to rack: Int) {
     let number = master.place(name, rack: "r\(rack)")
     racks[rack].append(NodeStatus(number: number, name: name, state: .up, address: "\(name):1"))
-    tell(rack)
+    reportNodes(rack)
   }
 
-  private mutating func tell(_ rack: Int) {
+  private mutating func reportNodes(_ rack: Int) {
     let nodes = racks[rack]
     master.report(on: session(rack)) { $0.nodes = nodes }
   }
@@ -32,7 +32,7 @@ import Testing
   private mutating func lose(_ name: String) {
     for rack in racks.indices {
       for i in racks[rack].indices where racks[rack][i].name == name { racks[rack][i].state = .lost }
-      tell(rack)
+      reportNodes(rack)
     }
   }
 
@@ -53,10 +53,10 @@ import Testing
   @Test mutating func `an interrupted node comes last, and isn't asked once it has handed over`() {
     begin(2, 1)
     racks[1][0].health = NodeHealth(problem: "reclaimed", interruption: .draining)
-    tell(1)
+    reportNodes(1)
     #expect(names(1, for: "n0-0") == ["n0-1", "n1-0"])
     racks[1][0].health = NodeHealth(problem: "reclaimed", interruption: .handedOver)
-    tell(1)
+    reportNodes(1)
     #expect(names(1, for: "n0-0") == ["n0-1"])
   }
 

@@ -37,7 +37,7 @@ struct FakeMaster {
     for template in Self.templates { commands.launches.carry(template) }
     commands.shapes = RackCommands.ask([.cores(1), .cores(2), .cores(3)]).shapes
     let there = Set(registration.waiting.map(\.attempt) + registration.started.map(\.attempt))
-    take(registration)
+    recordReport(registration)
     for task in (1...UInt64(tasks)).map({ TaskNumber($0) }) where ended[task] == nil {
       if let attempt = current[task], there.contains(attempt) { continue }
       assign(task)
@@ -48,13 +48,13 @@ struct FakeMaster {
 
   mutating func heard(report: RackReport) -> RackCommands {
     commands = RackCommands()
-    take(report)
+    recordReport(report)
     return takeCommands()
   }
 
   func recall() -> RackCommands { .recall(3, of: 1) }
 
-  private mutating func take(_ report: RackReport) {
+  private mutating func recordReport(_ report: RackReport) {
     for start in report.started where current[start.task] != start.attempt { kill(start.attempt) }
     for end in report.ends {
       commands.acknowledged.append(end.attempt)

@@ -60,7 +60,7 @@ struct RackWorld {
     agents = (1...nodes).map { n in
       AgentCore(name: "n-\(n)", address: "n-\(n):1", incarnation: 1, total: .cores(4), at: .ms(0))
     }
-    for agent in agents.indices { tell(agent, .placed(Self.number(agent))) }
+    for agent in agents.indices { runAgentTurn(agent, .placed(Self.number(agent))) }
   }
 
   var now: Now { .ms(time) }
@@ -109,7 +109,7 @@ struct RackWorld {
     let session = pipes[i].session
     let agent = pipes[i].agent
     if random.one(in: 2) { sendToRack([.nodeDisconnected(session, Self.number(agent))]) }
-    if random.one(in: 2) { tell(agent, .rackDisconnected(session)) }
+    if random.one(in: 2) { runAgentTurn(agent, .rackDisconnected(session)) }
   }
 
   private mutating func cutMaster() {
@@ -149,7 +149,7 @@ struct RackWorld {
       guard always || random.one(in: 5) else { continue }
       sessions += 1
       pipes.append(Pipe(session: SessionNumber(sessions), agent: agent))
-      tell(agent, .rackConnected(SessionNumber(sessions)))
+      runAgentTurn(agent, .rackConnected(SessionNumber(sessions)))
     }
     if masterSession == nil, always || random.one(in: 5) {
       sessions += 1
@@ -174,8 +174,8 @@ struct RackWorld {
     pipes[i].down.removeFirst(downs.count)
     for message in downs {
       switch message {
-      case .welcome(let generation): tell(agent, .rackWelcomed(session, generation))
-      case .orders(let commands): tell(agent, .rackOrdered(session, commands))
+      case .welcome(let generation): runAgentTurn(agent, .rackWelcomed(session, generation))
+      case .orders(let commands): runAgentTurn(agent, .rackOrdered(session, commands))
       }
     }
     sendToRack(
@@ -236,7 +236,7 @@ struct RackWorld {
     pipes[i].up.append(message)
   }
 
-  private mutating func tell(_ agent: Int, _ events: AgentEvent...) {
+  private mutating func runAgentTurn(_ agent: Int, _ events: AgentEvent...) {
     var effects: [AgentEffect] = []
     for event in events { agents[agent].handle(event, at: now, into: &effects) }
     agents[agent].decide(at: now, into: &effects)
@@ -273,14 +273,14 @@ struct RackWorld {
     for pipe in pipes where pipe.agent == agent && !pipe.isCut { send(.beat, on: pipe.session) }
     for process in processes[agent] {
       guard process.isStarted || process.kill != .none else {
-        tell(agent, .started(process.attempt, now.wall))
+        runAgentTurn(agent, .started(process.attempt, now.wall))
         processes[agent].indices.filter { processes[agent][$0].attempt == process.attempt }
           .forEach { processes[agent][$0].isStarted = true }
         continue
       }
       guard process.kill != .none || random.one(in: 4) else { continue }
       processes[agent].removeAll { $0.attempt == process.attempt }
-      tell(agent, .ended(TaskEnd(attempt: process.attempt, task: process.task, reason: process.kill)))
+      runAgentTurn(agent, .ended(TaskEnd(attempt: process.attempt, task: process.task, reason: process.kill)))
     }
   }
 }
