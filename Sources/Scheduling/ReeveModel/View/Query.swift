@@ -36,8 +36,8 @@ package enum Query: Hashable, Sendable {
   case pools
   case channels
   case messages(OutboundMessage.Filter)
-  /// The sums of all ended attempts.
-  case usage
+  /// The sums of all attempts, or only of the ended ones.
+  case usage(includesRunning: Bool)
 
   package struct JobFilter: Hashable, Sendable {
     package var job: JobID?

@@ -74,4 +74,29 @@ import Testing
     #expect(runs.count < 5_100)
     #expect(runs.reduce(0, +) == 12_000)
   }
+
+  @Test func `a report has the requests of a running attempt, and counts them once after its end`() {
+    var master = MasterStory()
+    master.connect()
+    _ = master.place("n")
+    master.submit(JobSpec.of(1))
+    master.offer(.cores(1, memory: 64))
+    var start = master.start(1)
+    start.started = master.core.state.jobs.jobs[0].submitted
+    master.report { [start] in $0.started = [start] }
+    master.time += 2_000
+    func requestedCPUSeconds() -> Double {
+      master.turn(.asked(master.request(), .usage(includesRunning: true)))
+      for case .answered(_, .usage(let ledger)) in master.sent {
+        return ledger.series.flatMap(\.periods).reduce(0) { $0 + $1.total.requested.cpu }.rounded()
+      }
+      return -1
+    }
+    #expect(requestedCPUSeconds() == 2)
+    var end = master.end(1)
+    end.started = start.started
+    end.ended = WallTime(microseconds: start.started.microseconds + 2_000_000)
+    master.report { [end] in $0.ends = [end] }
+    #expect(requestedCPUSeconds() == 2)
+  }
 }

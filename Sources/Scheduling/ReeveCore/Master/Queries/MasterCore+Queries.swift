@@ -40,7 +40,8 @@ extension MasterCore {
     case .schedules(let key, let limit, let runs):
       .schedules(scheduleViews(from: key, limit: limit, runs: runs))
     case .overview: .overview(overview(at: now.wall))
-    case .usage: .usage(cluster.state.ledger)
+    case .usage(let includesRunning):
+      .usage(includesRunning ? state.ledger(withRunningAttemptsAt: now.wall) : state.ledger)
     case .pools: .pools(membership.scaler.view(at: now))
     case .channels: .channels(cluster.state.messages.channels)
     case .messages(let filter): .messages(cluster.state.messages.messages(matching: filter))
