@@ -19,19 +19,21 @@ def test_a_framework_finds_its_data_and_its_id_can_be_used_again() -> None:
         async with Framework("reused") as first:
             node = (await launch(first, TaskSpec("a", "echo 7 >out", outputs=["out"]))).node
             await first.tear_down()
+        with Client() as client:
+            number = str(client.job("reused").number)
         async with Framework("reused") as second:
-            (location,) = await second.locate(["reused:out"])
+            (location,) = await second.locate([f"{number}:out"])
             assert location.size == 2 and node in location.nodes
-            await second.demand([Demand(Resources(0.5, "100MiB"), 1, inputs=["reused:out"], wait="5m")])
+            await second.demand([Demand(Resources(0.5, "100MiB"), 1, inputs=[f"{number}:out"], wait="5m")])
             (offer,) = await anext(second.offers())
             assert offer.node in location.nodes and offer.host
             await second.accept([offer], [TaskSpec("a", ["true"])])
             await second.tear_down("failed")
-        return [first.job_id, second.job_id]
+        return [number, "reused", second.job_id]
 
     jobs = asyncio.run(asyncio.wait_for(run(), 120))
     with Client() as client:
-        assert [client.wait(job, timeout=120).state for job in jobs] == ["completed", "failed"]
+        assert [client.wait(job, timeout=120).state for job in jobs] == ["completed", "failed", "failed"]
         assert (client.task(jobs[1]).cpus, client.task(jobs[1]).memory) == (0.5, 100 << 20)
 
 

@@ -14,6 +14,14 @@ extension ClusterState {
     return wholeJobs + additions.values.sorted { $0.head < $1.head }
   }
 
+  /// Adds the matches of a query. Additions can have an ID that has since passed to another job.
+  mutating func insert(_ sortedJobs: [ArchivedJob], namedAsIn current: JobTable) {
+    for job in insertions(of: sortedJobs) {
+      insert(job)
+      if current.has(job.head), current[job.head].spec.id != jobs[job.head].spec.id { jobs.renumber(job.head) }
+    }
+  }
+
   func missingJobs(of event: MasterEvent) -> MissingJobs {
     var missing = MissingJobs(in: jobs)
     switch submission(in: event.unrestricted) {

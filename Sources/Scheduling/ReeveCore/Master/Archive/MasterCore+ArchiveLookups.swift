@@ -73,7 +73,7 @@ extension MasterCore {
       }
       defer { cluster.archive.forgettable = [] }
       if event.isQuery {
-        for job in lookup.state.insertions(of: jobs) { lookup.state.insert(job) }
+        lookup.state.insert(jobs, namedAsIn: state.jobs)
       } else {
         try unarchive(state.insertions(of: jobs), for: event.unrestricted, at: now.boot, into: &effects)
       }

@@ -19,7 +19,7 @@ extension MasterCore {
           .conflict,
           field: "framework",
           "framework \"\(info.id)\" was removed while it was disconnected",
-          hint: "start it again; its earlier tasks are in job \"\(job)\""
+          hint: "start it again; `reeve ps --all` lists its earlier job"
         )
       }
       if info.role.isEmpty {
@@ -56,8 +56,10 @@ extension MasterCore {
     } catch { effects.append(.refuseFramework(session, error)) }
   }
 
+  /// The name that tells the job of a framework from earlier ones: its ID, or its serial if that ID was used before.
   func jobID(of framework: FrameworkNumber) -> JobID {
-    cluster.state.jobs[cluster.state.frameworks[framework].job].spec.id
+    let spec = cluster.state.jobs[cluster.state.frameworks[framework].job].spec
+    return spec.fileID.isNumber ? spec.fileID : spec.id
   }
 
   /// The reference by which selectors find the job of a framework.
@@ -98,7 +100,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> FrameworkNumber {
     let isReused = cluster.state.frameworks[info.qualifiedID] != nil
-    guard isReused || cluster.state.jobs[info.qualifiedID] == nil else {
+    if let job = cluster.state.jobs[info.qualifiedID], cluster.state.jobs[job].framework == .batch {
       throw Refusal(
         .conflict,
         field: "framework",

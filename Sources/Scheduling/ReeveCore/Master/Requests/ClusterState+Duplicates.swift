@@ -142,6 +142,8 @@ extension JobSpec {
   /// Takes the settings that the nodes have decided at the first call, or that `scontrol update` may have changed.
   private func withUpdates(of stored: JobSpec) -> JobSpec {
     var spec = self
+    // An addition can name its job by the serial.
+    spec.id = stored.id
     for i in templates.indices where stored.templates.indices.contains(i) {
       if templates[i][slurm: .partition] != nil {
         spec.templates[i].constraints = stored.templates[i].constraints

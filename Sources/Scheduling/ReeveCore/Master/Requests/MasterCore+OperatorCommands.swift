@@ -113,7 +113,6 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
-    for selector in selectors { try checkCancel(selector) }
     let runs = try runs(selectors)
     // Open jobs are also closed. Otherwise they would never end.
     for head in selectors.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
@@ -146,22 +145,6 @@ extension MasterCore {
     let tasks = try cluster.tasksToSignal(among: selected)
     for task in tasks { cluster.send(signal, to: task) }
     return tasks.count
-  }
-
-  /// Rejects the ID of a framework that runs as another job. The command would reach only the ended job with that ID.
-  private func checkCancel(_ selector: TaskSelector) throws(Refusal) {
-    if let framework = cluster.state.frameworks[JobID(selector.job)],
-      !cluster.state.frameworks[framework].isRemoved,
-      jobID(of: framework) != JobID(selector.job).plain
-    {
-      let job = jobID(of: framework)
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \(selector.job.quoted) has ended, and the framework with this ID now runs as job \(job)",
-        hint: "cancel job \(job) instead"
-      )
-    }
   }
 
   /// Rejects the retry of a framework's job. The framework has received the results, and resubmits tasks

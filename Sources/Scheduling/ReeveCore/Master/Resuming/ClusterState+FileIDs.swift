@@ -7,8 +7,8 @@ extension ClusterState {
   /// files of an earlier job with this ID, or another user could mean a shared directory by it.
   func fileID(ofNew spec: JobSpec) -> JobID? {
     if spec.hasFiles { return spec.files.id }
-    guard !spec.id.isNumber else { return nil }
     if let head = jobs[spec.id, of: spec.user] { return jobs[head].spec.files.id }
+    guard !spec.id.isNumber else { return nil }
     guard jobs.hasGaps || jobs.ids.hasUsers(besides: spec.user) || limits[spec.user].isOrdinary else {
       return nil
     }
@@ -24,6 +24,7 @@ extension ClusterState {
     job.serial = jobs.ids.last + (job.spec.addition.isEmpty ? 1 : 0)
     if !job.spec.addition.isEmpty, let head = jobs[job.spec.id, of: job.spec.user] {
       job.position = jobs.counts(of: head).total
+      job.spec.id = jobs[head].spec.id
     }
     return job
   }

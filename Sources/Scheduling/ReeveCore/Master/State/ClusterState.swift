@@ -172,7 +172,14 @@ package struct ClusterState: Equatable, Sendable {
   private mutating func subscribe(_ framework: SubscribedFramework, queued: inout [TaskRange]) {
     let isNew = framework.number == frameworks.next
     frameworks.subscribe(framework)
-    if isNew { add(framework.openJob(before: jobs.nextTask, nextTemplate), queued: &queued) }
+    guard isNew else { return }
+    var job = framework.openJob(before: jobs.nextTask, nextTemplate)
+    // Like a resumed job, it takes over the ID from its predecessor.
+    if job.spec.id != framework.info.id {
+      job.spec.files.id = job.spec.id
+      job.spec.id = framework.info.id
+    }
+    add(job, queued: &queued)
   }
 
   private mutating func forgetNode(_ node: NodeNumber) {

@@ -173,7 +173,7 @@ package struct JobTable: Equatable, Sendable {
     let spec = self[job].spec
     ids.remove(spec, job)
     let id = JobID(String(self[job].serial))
-    rows[job.index].rename(to: id)
+    for part in parts(of: job) { rows[part.index].rename(to: id) }
     ids.append(rows[job.index].spec, job)
   }
 

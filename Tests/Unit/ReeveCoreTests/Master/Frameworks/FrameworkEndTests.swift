@@ -70,10 +70,12 @@ import Testing
     launch(1, on: 12)
     master.turn(.frameworkSubscribed(13, FrameworkInfo(id: "f"), resuming: "f"))
     #expect(master.sent.contains { if case .refuseFramework(13, _) = $0 { true } else { false } })
-    master.order(.cancel, "f")
-    #expect(master.sent.contains { if case .obeyed(_, .failure) = $0 { true } else { false } })
+    #expect(master.core.state.jobs.jobs.map(\.spec.id) == ["1", "1", "f", "f"])
+    #expect(master.core.state.jobs.jobs.map(\.spec.fileID) == ["f", "f", "2", "2"])
     master.say(.kill(["a-0"]), on: 12)
     #expect(master.kills.map(\.attempt) == [master.attempt(2)])
+    master.order(.cancel, "f")
+    #expect(master.core.state.frameworks[FrameworkNumber(2)].end?.outcome == .cancelled)
     #expect(master.replayed == master.core.state && master.core.violations() == [])
   }
 }
