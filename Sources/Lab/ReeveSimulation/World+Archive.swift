@@ -53,6 +53,7 @@ extension ArchiveRow {
     case .task(let task): tasks.contains { $0.first <= task && task < $0.end }
     case .name(let name): SerialPatterns.matching(name).contains { names.contains($0) }
     case .trait(let trait, let head): names.contains(trait.text(in: head))
+    case .page(let name, let last): names.contains(name) && job.tasks(after: last) != nil
     case .additions(let filter, let head):
       job.isAddition && job.head == head
         && filter.admits(nextTask: job.parts[1].nextTask, nextPosition: job.parts[1].nextPosition)

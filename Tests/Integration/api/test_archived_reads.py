@@ -109,10 +109,26 @@ def test_archived_jobs_look_the_same(api_cluster):
     cluster.reeve("submit", "--hold", "--after", "recent", "--", "true")
     cluster.reeve("release", "recent")
     cluster.reeve("wait", "recent")
-    for words in ["ps"], ["logs"], ["get", "--to", cluster.directory / "got"], ["ls"], ["show"], ["explain"], ["retry"]:
-        assert "archived jobs" in cluster.try_reeve(*words, "@team=a").stderr
+    for command in "explain", "retry":
+        assert "archived jobs" in cluster.try_reeve(command, "@team=a").stderr
     cluster.reeve("submit", "--hold", "--label", "team=a", "--", "true")
     assert "archived jobs" in cluster.try_reeve("explain", "@team=a").stderr
+
+
+def test_a_label_selects_archived_tasks_and_current_ones_in_their_order(api_cluster):
+    cluster, client = api_cluster, Client()
+    for job, words in ("one", ["--wait", "--array", "0-1"]), ("two", ["--hold"]), ("three", ["--wait"]):
+        cluster.reeve("submit", "--id", job, "--label", "team=b", *words, "--", "echo", job)
+    cluster.reeve("submit", "--id", "unlabelled", "--wait", "--", "true")
+    wait_for("the move", lambda: not {"one", "three"} & {task["job_id"] for task in client.ListTasks()["tasks"]})
+    assert cluster.reeve("ps", "@team=b", "-o", "name").split() == ["one/echo.0", "one/echo.1", "two/echo", "three/echo"]
+    jobs, page = [], {"next_page_token": ""}
+    while "next_page_token" in page:
+        page = client.ListTasks(label="team=b", page_size=1, page_token=page["next_page_token"])
+        jobs += [task["job_id"] for task in page.get("tasks", [])]
+    assert jobs == ["one", "one", "two", "three"]
+    cluster.reeve("cancel", "two")
+    assert "three" in cluster.try_reeve("logs", "@team=b").stdout
 
 
 def test_schedules_show_the_results_of_archived_jobs(api_cluster):

@@ -74,7 +74,6 @@ struct GetFiles: Command {
         try await fetchAll(selector, with: fetch, client)
       }
       let result = try fetch.end()
-      self.selector.noticeSkippedArchive()
       return report(result)
     }
   }

@@ -41,7 +41,6 @@ struct ListFiles: Command {
         path: path?.text
       )
       guard !files.isEmpty else { throw task.emptySandbox }
-      selector.noticeSkippedArchive()
       let output = ListOutput<TaskFileRow>(list.format)
       output.page(files.map { TaskFileRow($0) })
       output.end()

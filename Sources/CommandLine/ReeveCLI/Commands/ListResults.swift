@@ -45,7 +45,6 @@ struct ListResults: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    selector.noticeSkippedArchive()
     return try await connection.with { client in
       let table = try await read(client)
       let keys = sort.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map {

@@ -68,7 +68,6 @@ struct Logs: Command {
     format.tail = tail
     format.rank = rank
     format.pattern = try grep.map { text throws(Refusal) in try LinePattern(text, field: "--grep") }
-    selector.noticeSkippedArchive()
     return try await connection.with { [format] client in
       var reader = LogReader(
         client: client,

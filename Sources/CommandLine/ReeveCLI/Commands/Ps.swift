@@ -89,7 +89,6 @@ struct Ps: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    for selector in selectors { selector.noticeSkippedArchive(state: state) }
     if node != nil, selectors.isEmpty, includesEndedTasks {
       StandardError.notice(
         "--node selects no tasks of archived jobs",

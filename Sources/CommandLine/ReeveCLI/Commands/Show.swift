@@ -54,7 +54,6 @@ struct Show: Command {
       if timeline {
         let steps = Timeline(try await client.task(selector, details: true))
         StandardOutput.write(isJSON ? JSON.line(.object(steps.fields)) + "\n" : steps.text)
-        self.selector.noticeSkippedArchive()
         return ExitStatus.done
       }
       let jobs = try await client.wholeJobs([selector]) ?? []
@@ -67,7 +66,6 @@ struct Show: Command {
         let task = try await client.task(selector, details: true)
         let messages = jobs.isEmpty ? [] : try await client.messages(of: task.jobID)
         try await show(task, of: client.job(task.jobID), messages.map { MessageRow($0) }, client)
-        self.selector.noticeSkippedArchive()
       }
       return ExitStatus.done
     }

@@ -59,9 +59,9 @@ struct Selector: ExpressibleByArgument, Sendable {
 
   var isWholeJob: Bool { label == nil && task == nil && TaskSelector.indexed(job) == nil }
 
-  /// Tells the user that a label finds only the tasks in the master's memory.
-  func noticeSkippedArchive(state: ShownState? = nil) {
-    guard label != nil, state != .pending, state != .running else { return }
+  /// Tells the user that this command finds by a label only the tasks in the master's memory.
+  func noticeSkippedArchive() {
+    guard label != nil else { return }
     StandardError.notice(
       "\(text) selects no tasks of archived jobs",
       hint: "name old jobs by their ID; `reeve ps --all --json` lists them with their labels"

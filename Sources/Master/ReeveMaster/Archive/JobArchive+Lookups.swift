@@ -7,7 +7,7 @@ extension JobArchive {
   private static let lookUpBytesMax = 128 << 20
   /// Even the smallest record takes this much memory in the core.
   private static let recordBytesMin = 4 << 10
-  /// A page of additions ends at this size in the archive.
+  /// A page of jobs or additions ends at this size in the archive.
   private static let pageBytesMax: Int64 = 2 << 20
 
   /// The jobs that match any key, by ascending number, and whether no others can exist.
@@ -64,6 +64,7 @@ extension JobArchive {
     case .trait(let trait, let head): try numbers(named: trait.text(in: head), in: database)
     case .additions(let filter, let head):
       try additions(of: head, matching: filter, after: outdated, in: database)
+    case .page(let name, let task): try page(named: name, after: task, outdated: outdated, in: database)
     case .task(let task):
       try database.rows(
         "SELECT job FROM (SELECT first_task, job \(nextBlock)) WHERE first_task <= ?1",
@@ -89,8 +90,30 @@ extension JobArchive {
       Value(head.rawValue), Value(filter.after.rawValue), Value(filter.firstPosition),
       Value(filter.skipsCompleted ? 1 : 0), Value(outdated), Value(filter.limit ?? -1),
     ]
+    return try numbers(sql, values, upTo: filter.limit == nil ? .max : pageBytesMax, in: database)
+  }
+
+  private static func page(
+    named name: String,
+    after task: TaskNumber,
+    outdated: Int64,
+    in database: SQLiteDatabase
+  ) throws -> [Int64] {
+    let sql = """
+      SELECT number, bytes FROM names CROSS JOIN results ON results.job = names.job CROSS JOIN jobs ON number = names.job
+      WHERE names.name = ? AND results.next_task - 1 > ? AND number > ?
+      GROUP BY names.job ORDER BY min(first_task) LIMIT ?
+      """
+    let values = [.text(name), Value(task.rawValue), Value(outdated), Value(PartFilter.pageParts)]
+    return try numbers(sql, values, upTo: pageBytesMax, in: database)
+  }
+
+  /// The first rows of a query for numbers and sizes.
+  private static func numbers(_ sql: String, _ values: [Value], upTo bytes: Int64, in database: SQLiteDatabase)
+    throws -> [Int64]
+  {
     let rows = try database.rows(sql, values) { (number: $0.integer(0), bytes: $0.integer(1)) }
-    var room = filter.limit == nil ? Int64.max : pageBytesMax
+    var room = bytes
     var numbers: [Int64] = []
     for row in rows where room > 0 {
       numbers.append(row.number)

@@ -30,6 +30,13 @@ package struct ArchivedJob: Hashable, Sendable {
   /// The size of the definitions in bytes.
   package var wireBytesMax: Int { parts.reduce(0) { $0 + $1.job.spec.wireBytesMax } }
 
+  /// The tasks of the first part that reaches beyond a task.
+  package func tasks(after last: TaskNumber) -> TaskRange? {
+    parts.lazy.map { TaskRange(first: $0.job.firstTask, count: UInt32($0.states.count)) }.first {
+      $0.count > 0 && $0.end.rawValue - 1 > last.rawValue
+    }
+  }
+
   /// Adds later additions of the same job, so that all return in one step.
   package mutating func append(_ additions: ArchivedJob) {
     parts += additions.movedParts
@@ -53,6 +60,8 @@ package enum ArchiveKey: Hashable, Sendable {
   case trait(AdditionTrait, of: JobNumber)
   /// The first additions of a job that pass a filter.
   case additions(PartFilter, of: JobNumber)
+  /// The rows with a name that have the next tasks after a task.
+  case page(named: String, after: TaskNumber)
 }
 
 /// A job for the archive, with the values that find and list it.

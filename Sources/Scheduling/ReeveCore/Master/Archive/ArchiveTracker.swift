@@ -38,11 +38,22 @@ struct ArchiveTracker: Sendable {
     /// The matches of a query, as a state.
     var state = ClusterState()
 
-    /// The last task of a page of additions. Later tasks may be missing. `nil`: none are.
-    var pageEnd: TaskNumber? {
-      guard keys.contains(where: { if case .additions = $0 { true } else { false } }) else { return nil }
-      let ends = matches.values.filter(\.isAddition).flatMap { $0.movedParts.map(\.nextTask) }
-      return ends.max().map { TaskNumber($0.rawValue - 1) }
+    /// The last task of a page of jobs or additions. Later tasks may be missing. `nil`: none are.
+    private(set) var pageEnd: TaskNumber?
+
+    mutating func add(_ jobs: [ArchivedJob]) {
+      // Further results are relatives, which don't extend the page.
+      let isFirstResult = matches.isEmpty
+      for job in jobs { matches[job.number] = job }
+      var ends: [TaskNumber] = []
+      for key in keys {
+        switch key {
+        case .additions: ends = matches.values.filter(\.isAddition).flatMap { $0.movedParts.map(\.nextTask) }
+        case .page(_, let last) where isFirstResult: ends = jobs.compactMap { $0.tasks(after: last)?.end }
+        default: continue
+        }
+      }
+      if let end = ends.max() { pageEnd = TaskNumber(end.rawValue - 1) }
     }
   }
 

@@ -53,7 +53,7 @@ extension MasterCore {
     guard var lookup = cluster.archive.lookups.removeValue(forKey: number) else { return }
     let event = lookup.event
     do throws(Refusal) {
-      for job in try result.get() { lookup.matches[job.number] = job }
+      lookup.add(try result.get())
       if lookup.isOutdated {
         lookup = ArchiveTracker.Lookup(event: event, laterEvents: lookup.laterEvents, isRepeated: true)
       }
@@ -84,7 +84,7 @@ extension MasterCore {
         try MissingJobs.checkNoAddition(among: keys, isAccept: event.isAccept)
       }
       if event.isQuery, !keys.isEmpty, !jobs.isEmpty || lookup.pageEnd != nil {
-        if !lookup.keys.contains(where: \.isForAdditions) {
+        if lookup.pageEnd == nil, !lookup.keys.contains(where: \.isForAdditions) {
           cluster.archive.cache = (Set(keys), lookup, now.boot + Self.cacheTime)
         }
         answer(lookup, at: now, into: &effects)

@@ -8,7 +8,8 @@ extension MasterCore {
     switch lookup.event {
     case .asked(let request, .waitingJobs): effects.append(.answered(request, .waitingJobs([], omitted: 0)))
     case .asked(let request, .tasks(let filter)):
-      let sources = state.jobs[JobID(filter.selector.job)] == nil ? [copy] : [copy, self]
+      let isInMemory = filter.selector.job.isEmpty || state.jobs[JobID(filter.selector.job)] != nil
+      let sources = isInMemory ? [copy, self] : [copy]
       let answers = sources.map { $0.answer(.tasks(filter), at: now) }
       effects.append(.answered(request, Answer(merging: answers, upTo: lookup.pageEnd, limit: filter.limit)))
     case .asked(let request, let query): effects.append(.answered(request, copy.answer(query, at: now)))

@@ -95,9 +95,8 @@ extension MissingJobs {
   /// Adds the job or the additions with the next page of tasks.
   mutating func add(_ filter: Query.TaskFilter) {
     add(filter.selector)
-    guard filter.selector.task == nil, filter.node == nil, !filter.onlyActive,
-      let head = jobs[JobID(filter.selector.job)]
-    else { return }
+    guard filter.selector.task == nil, filter.node == nil, !filter.onlyActive else { return }
+    guard let head = jobs[JobID(filter.selector.job)] else { return addLabelled(filter) }
     let states = TaskState.allCases.filter { filter.selector.state ?? $0.shown == $0.shown }
     guard states.contains(where: { jobs.archivedAdditions(of: head).tasks[$0] > 0 }) else { return }
     var page = PartFilter()
@@ -124,7 +123,7 @@ extension ArchiveKey {
   var isForAdditions: Bool {
     switch self {
     case .trait, .additions: true
-    case .number, .task, .name: false
+    case .number, .task, .name, .page: false
     }
   }
 }

@@ -17,15 +17,26 @@ struct MissingJobs {
   /// The names under which the archive finds a job.
   static func names(of job: ArchivedJob) -> [String] {
     let serials = job.parts.flatMap { SerialPatterns.covering($0.job.taskSerials) }
-    guard !job.isAddition else { return serials + traits(of: job).map { $0.text(in: job.head) }.sorted() }
+    let labels = job.parts.flatMap { $0.job.spec.labels + $0.job.spec.templates.flatMap(\.labels) }
+    var names = Set(serials + labels.map(name(of:)))
+    guard !job.isAddition else { return names.union(traits(of: job).map { $0.text(in: job.head) }).sorted() }
     let spec = job.parts[0].job.spec
     let ids: [JobID] = [spec.id, spec.qualifiedID, spec.fileID, spec.fileID.qualified(by: spec.user)]
-    var names = Set(ids.map { $0.text })
+    names.formUnion(ids.map { $0.text })
     names.insert(String(job.parts[0].job.serial))
-    names.formUnion(serials)
     names.insert("files \(spec.fileID)")
     if !spec.key.isEmpty { names.insert("key \(spec.key)") }
     return names.sorted()
+  }
+
+  private static func name(of label: TaskTemplate.Variable) -> String { "label \(label.name)=\(label.value)" }
+
+  /// Adds the jobs with the next ended tasks that a label selects.
+  mutating func addLabelled(_ filter: Query.TaskFilter) {
+    guard let label = filter.selector.label, filter.selector.job.isEmpty, jobs.hasGaps,
+      filter.selector.state != TaskState.queued.shown, filter.selector.state != TaskState.running.shown
+    else { return }
+    jobKeys.append(.page(named: Self.name(of: label), after: TaskNumber(filter.after)))
   }
 
   mutating func add(_ job: JobNumber) { if job.index > 0, !jobs.has(job) { jobKeys.append(.number(job)) } }
