@@ -119,6 +119,9 @@ extension ProcessExecutor {
       let isDisconnected = end.detail?.isDisconnected ?? false
       end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
       end.detail?.isDisconnected = isDisconnected
+      // Users see the values, but no other task gets them.
+      outputs.removeFiles()
+      end.detail?.outputs = outputs
     } else if !outputs.isEmpty {
       end.detail = TaskEnd.Detail(outputs: outputs)
     }

@@ -56,7 +56,7 @@ export class Results {
     draw(
       this.table,
       !rows.some((row) => row.result.size) &&
-        h('p.quiet', 'No completed task has set a result with ', h('code', 'reeve task output KEY=VALUE'), '.'),
+        h('p.quiet', 'No ended task has set a result with ', h('code', 'reeve task output KEY=VALUE'), '.'),
       omitted.length > 0 && h('p.advice', omitted, 'List all with ', h('code', 'reeve results'), '.'),
       h('div.wide-table', h('table', h('thead', h('tr', columns.map(head))), h('tbody', rows.slice(0, rowsMax).map(line)))),
     );

@@ -116,6 +116,12 @@ def test_results_sort_as_numbers_and_python_gets_the_same_rows(api_cluster):
     assert '"loss"' in api_cluster.try_reeve("results", job.id, "--sort", "loss").stderr
 
 
+def test_a_failed_task_shows_its_results(api_cluster):
+    job = api_cluster.reeve("submit", "-q", "--", "sh", "-c", "reeve task output loss=0.5; exit 3").strip()
+    api_cluster.try_reeve("wait", job)
+    assert [(row["state"], row["loss"]) for row in api_cluster.json("results", job)] == [("failed", "0.5")]
+
+
 def test_a_million_combinations_are_stored_as_their_axes(api_cluster):
     with connect() as client:
         job = client.submit(["true"], grid=dict.fromkeys("abc", range(100)), hold=True)

@@ -16,7 +16,7 @@ struct ListResults: Command {
         reeve results last --sort -accuracy  List the highest accuracy first
         reeve results sweep -o csv           Print a file for a spreadsheet
 
-      A task sets its results with `reeve task output KEY=VALUE`. They appear when it has completed.
+      A task sets its results with `reeve task output KEY=VALUE`. They appear when it has ended.
       """
   )
 
@@ -56,7 +56,7 @@ struct ListResults: Command {
       output.end()
       if !table.hasResults, list.format == .table {
         StandardError.notice(
-          "no completed task has set a result",
+          "no ended task has set a result",
           hint: "let each task run `reeve task output KEY=VALUE`"
         )
       }

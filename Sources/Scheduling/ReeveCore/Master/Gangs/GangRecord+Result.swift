@@ -82,7 +82,7 @@ extension GangRecord {
       detail.message =
         "On node \(name): " + (message.isEmpty ? "\(cause.reason.words(status: cause.status))." : message)
       detail.missingInputs = cause.detail?.missingInputs ?? []
-      detail.outputs = TaskOutputs()
+      detail.outputs.removeFiles()
       if detail.stderrTail.isEmpty { detail.stderrTail = cause.detail?.stderrTail ?? [] }
     }
     detail.members = memberResults

@@ -162,7 +162,7 @@ class TaskDetails:
     parameters: Mapping[str, str]
     """The fields of `value`. A value without fields has the name "value"."""
     results: Mapping[str, str]
-    """The values that a completed task has set with `task.output` or `reeve task output`."""
+    """The values that an ended task has set with `task.output` or `reeve task output`."""
     message: str
     """A sentence about the failure. Empty: none."""
     progress: float | None
