@@ -304,6 +304,28 @@ private struct ArchivingMaster {
     #expect(master.story.state(4) == (reason == .none ? .assigned : .blocked))
     #expect(master.story.core.violations() == [])
   }
+
+  @Test mutating func `a partly failed array is forgotten while another one waits for it task by task`() {
+    var spec = JobSpec.of(1, id: "a")
+    spec.arrays = [TaskArray(entry: 0, runs: [.init(first: 0, count: 2)])]
+    master.step { $0.submit(spec) }
+    master.step { $0.submit(.of(1, id: "gate")) }
+    spec.id = "b"
+    spec.externalDependencies = [
+      ExternalDependency(entry: 0, job: "a", DependencyKind(isEach: true)),
+      ExternalDependency(entry: 0, job: "gate", task: ""),
+    ]
+    master.step { $0.submit(spec) }
+    master.end(1, .exitCode)
+    master.end(2)
+    master.step { $0.order(.forget, "a") }
+    #expect(master.refusal == nil)
+    master.end(3)
+    #expect([4, 5].map(master.story.state) == [.failed, .assigned])
+    master.step { $0.order(.retry(alsoCancelled: false), "b") }
+    #expect(master.refusal?.message.contains("was forgotten") == true)
+    #expect(master.story.core.violations() == [] && master.story.replayed == master.state)
+  }
 }
 
 extension Answer {

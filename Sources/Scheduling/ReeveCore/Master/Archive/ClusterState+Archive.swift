@@ -128,8 +128,8 @@ extension ClusterState {
     for job in dependents.subtracting(parts) {
       let dependencies = jobs[job].spec.externalDependencies
       for (i, target) in jobs[job].externalTargets.enumerated()
-      where parts.contains(target.job) && !dependencies[i].kind.isEach {
-        let outcome = verdict(dependencies[i].kind.condition, by: target)
+      where parts.contains(target.job) {
+        let outcome = lastVerdict(on: dependencies[i].kind, by: target)
         jobs[job].externalTargets[i].verdict = outcome
       }
     }

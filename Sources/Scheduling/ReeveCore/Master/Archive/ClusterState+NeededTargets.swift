@@ -22,15 +22,26 @@ extension ClusterState {
     let head = jobs[target.job].head
     if head == job.head, !job.references.isEmpty { return true }
     if !job.inputSets.isEmpty, job.inputSets.contains(jobs[head].spec.fileID.text) { return true }
-    if kind.isEach, !meetsAll(kind.condition, target) { return true }
+    // The end of a target has ended the tasks whose counterparts don't meet the condition.
+    if kind.isEach, !jobs.isOver(target.job) { return true }
     return !writes.marked.runs(in: target, jobs).isEmpty
   }
 
-  private func meetsAll(_ condition: DependencyKind.Condition, _ target: ExternalTarget) -> Bool {
-    guard jobs.isOver(target.job) else { return false }
-    return jobs[target.job].runs(in: target.indices) { state, _ in
-      !DependencyOutcome(state).satisfies(condition)
-    }.isEmpty
+  /// The verdict that a dependency keeps when its target leaves. That of `each` applies only to tasks that never ran.
+  func lastVerdict(on kind: DependencyKind, by target: ExternalTarget) -> FailureReason {
+    guard kind.isEach else { return verdict(kind.condition, by: target) }
+    let unmet = jobs[target.job].runs(in: target.indices) { state, _ in
+      !DependencyOutcome(state).satisfies(kind.condition)
+    }
+    return unmet.isEmpty ? .none : .dependencyFailed
+  }
+
+  /// The tasks of a job that may never have run because of their counterparts in a target that has left.
+  func unrunTasksWithoutCounterpart(in number: JobNumber) -> [TaskRange] {
+    let job = jobs[number]
+    let edges = zip(job.spec.externalDependencies, job.externalTargets)
+    guard edges.contains(where: { $0.kind.isEach && $1.verdict != .none }) else { return [] }
+    return job.unstartedEnds.runs.map { job.run($0.indices) }
   }
 
   /// An unfinished job that needs one of some jobs.

@@ -198,7 +198,7 @@ struct OutdatedTasks {
       let mayRunTwice = Self.obstacle(to: template, of: job, in: state) == nil
       return state.jobs[job].runs(in: indices) { state, _ in
         state == .succeeded || state == .skipped || state == .failed && mayRunTwice
-      }
+      }.subtracting(state.unrunTasksWithoutCounterpart(in: job))
     }
   }
 

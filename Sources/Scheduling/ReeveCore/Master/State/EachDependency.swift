@@ -28,6 +28,9 @@ struct EachDependency: Equatable, Sendable {
     func add(_ kind: DependencyKind, from entry: Int, to target: ExternalTarget) {
       guard kind.isEach else { return }
       let source = ExternalTarget(layout.indices(ofEntry: entry), of: number)
+      var target = target
+      // The tasks that still wait when their target leaves have met the condition.
+      target.verdict = .none
       byEntry[entry, default: []].append(EachDependency(source: source, target: target, kind: kind))
     }
     for array in layout.arrays {
