@@ -126,11 +126,19 @@ def test_the_queue_says_that_its_forecast_is_old(cluster):
     assert re.search(r"the forecast is \dm.* old", notices)
 
 
+def test_the_waiting_tasks_of_a_running_array_drop_their_constraint(cluster):
+    job = submit(cluster, "--array 1-3%1 --constraint node!=absent")
+    await_start(cluster, job)
+    assert cluster.reeve("resize", job, "--drop-constraint=node") == "resized: 2 tasks\n"
+    assert ["absent" in cluster.reeve("show", f"{job}.{index}") for index in (1, 2, 3)] == [True, False, False]
+    cancel(cluster, job)
+
+
 def test_running_tasks_and_other_users_get_no_advice(cluster):
     job = submit(cluster, "--array 1-2 --cpus 2 --time 1h")
     await_start(cluster, job)
     assert [each["command"] for each in cluster.json("explain", "--advice", job)["advice"]] == [f"reeve resize {job}/sleep.2 --cpus 1"]
-    assert "keeps its GPUs" in cluster.try_reeve("resize", job, "--gpus", "1").stderr
+    assert "keeps its GPUs" in cluster.try_reeve("resize", f"{job}.1", "--gpus", "1").stderr
     other = Client().login("ada", "USER")
     assert "likely_time" in other.ForecastJobs(job_ids=[job])["forecasts"][0]["start"]
     assert other.failure("ForecastJobs", job_ids=[job], include_advice=True)[1] == "denied"

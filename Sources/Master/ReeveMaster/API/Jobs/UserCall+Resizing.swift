@@ -30,8 +30,12 @@ extension UserCall {
   private func resizeTasks(_ selector: TaskSelector, by change: ResourceChange) async throws(Refusal)
     -> Reeve_Api_V1_ResizeTasksResponse
   {
-    var active = try await activeTasks(selector)
+    var changeable = selector
+    if change.affectsPlacement, selector.state == nil { changeable.state = TaskState.assigned.shown }
+    var active = try await activeTasks(changeable)
     var count = try await execute(.resize(change), [selector])
+    // In an array, tasks start all the time. They keep their request, like the running ones.
+    if change.affectsPlacement, count > 1 { active = [] }
     let id = try commandID()
     // A repeat can find attempts that have started with the new request.
     if let receipt = try await receipt(for: id) {

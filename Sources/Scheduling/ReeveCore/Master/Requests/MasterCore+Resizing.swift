@@ -8,12 +8,13 @@ extension MasterCore {
     by change: ResourceChange,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
+    var selected = runs(selected) { state, _ in !state.isTerminal }
+    if change.affectsPlacement { selected = try state.unplaced(among: selected, for: change) }
     for task in cluster.state.gangs.keys.sorted()
     where change.affectsResources && selected.contains(where: { $0.first <= task && task < $0.end }) {
       throw Refusal(resizingGang: "task \(cluster.state.fullName(of: task))")
     }
-    if change.affectsPlacement { try cluster.state.checkUnplaced(selected, for: change) }
-    let pending = runs(selected.filter(isOfQueue)) { state, _ in !state.isTerminal && state != .running }
+    let pending = runs(selected.filter(isOfQueue)) { state, _ in state != .running }
     try check(change, of: pending)
     try admit(pending, by: change)
     resize(pending, by: change, into: &effects)

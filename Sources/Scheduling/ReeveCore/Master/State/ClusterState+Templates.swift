@@ -79,12 +79,15 @@ extension ClusterState {
     return pieces
   }
 
-  /// Rejects other GPUs, nodes or constraints for tasks that run, or whose lost attempt may be resumed.
-  func checkUnplaced(_ tasks: [TaskRange], for change: ResourceChange) throws(Refusal) {
+  /// Leaves out the tasks that keep their GPUs, nodes and constraints: they run, or their lost attempt may be resumed.
+  /// - Throws: a refusal if no task is left.
+  func unplaced(among tasks: [TaskRange], for change: ResourceChange) throws(Refusal) -> [TaskRange] {
     let placed =
       active.compactMap { $0.value.hasStarted || change.nodes != nil ? $0.key : nil }
       + retryStates.compactMap { $0.value.missing != nil && state(of: $0.key) == .queued ? $0.key : nil }
-    if let task = placed.filter(tasks.distinct.hasTask).min() {
+    let selected = placed.filter(tasks.distinct.hasTask).sorted()
+    let others = tasks.subtracting(jobs.ranges(ofSorted: selected))
+    if let task = selected.first, others.isEmpty {
       throw Refusal(
         .conflict,
         field: "task",
@@ -92,6 +95,7 @@ extension ClusterState {
         hint: "name a waiting task, or cancel it and use `reeve retry --cancelled` with the same options"
       )
     }
+    return others
   }
 
   mutating func resize(_ runs: [TaskRange], by change: ResourceChange) {
