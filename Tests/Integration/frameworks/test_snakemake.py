@@ -205,6 +205,7 @@ def test_the_result_survives_a_kill_a_drain_a_new_leader_and_a_lost_node(racks, 
     racks.wait_until_idle()
     assert run.read("gated") == run.read("last") == "begun\nended\n"
     assert run.read().count("/gated-2 runs again") == 2, run.read()
+    assert racks.try_reeve("wait", run.job()).returncode == 0
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 1), (signal.SIGKILL, -signal.SIGKILL)])

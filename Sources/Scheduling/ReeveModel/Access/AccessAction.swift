@@ -105,7 +105,7 @@ extension Query {
 extension OperatorCommand {
   package var action: AccessAction {
     switch self {
-    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles, .forget,
       .removeFramework, .requeue, .signal, .update:
       .manageJob
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
@@ -131,7 +131,7 @@ extension OperatorCommand {
     case .requeue, .signal, .update: (journalName, tasks)
     case .resize: ("resize", tasks)
     case .timeLimit: ("set-time-limit", tasks)
-    case .close: ("close", tasks)
+    case .close, .complete: ("close", tasks)
     case .deleteFiles, .forget: ("delete-files", tasks)
     case .policy(let setting): ("set-policy", setting.order.word)
     case .policyChange(let change): ("set-policy", change.order?.word ?? change.placement?.word ?? "")

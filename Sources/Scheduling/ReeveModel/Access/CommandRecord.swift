@@ -26,7 +26,7 @@ extension OperatorCommand {
     case .signal: "signal"
     case .update: "update"
     case .resize, .timeLimit: "resize"
-    case .close: "close"
+    case .close, .complete: "close"
     case .deleteFiles: "delete"
     case .forget: "delete --forget"
     case .policy, .policyChange: "policy"

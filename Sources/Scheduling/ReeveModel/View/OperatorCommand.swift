@@ -19,6 +19,8 @@ package enum OperatorCommand: Hashable, Sendable {
   case timeLimit(TimeSpan)
   /// Closes an open job. It ends with its last task.
   case close
+  /// Closes an open job whose tasks have ended. It counts as completed, even if some have failed.
+  case complete
   /// Deletes output, files and data of ended jobs on all nodes.
   case deleteFiles
   /// Removes the records of ended jobs. Their files must be deleted first.
@@ -65,7 +67,7 @@ package enum OperatorCommand: Hashable, Sendable {
       .moveNodes, .schedule, .acceptDataSet,
       .removeNode, .pools, .channel, .confirmUpgrade:
       true
-    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles, .forget,
       .requeue, .signal, .update:
       false
     }

@@ -58,6 +58,8 @@ class Executor(RemoteExecutor):
     def __post_init__(self) -> None:
         if self.workflow.remote_execution_settings.immediate_submit:
             raise WorkflowError("the executor reeve doesn't support --immediate-submit\nhint: remove this option")
+        # The jobs of Snakemake without a completed task. A retry has the same ID.
+        self._unsuccessful_ids: set[int | str] = set()
         # A caller of Snakemake's API may pass no settings.
         self._settings = self.executor_settings or ExecutorSettings()
         if (overhead := self._settings.overhead_mb or 0) < 0:
@@ -68,6 +70,7 @@ class Executor(RemoteExecutor):
         from .resources import task_name, task_settings
 
         self._job = self._job or self._open_job()
+        self._unsuccessful_ids.add(job.jobid)
         try:
             settings = task_settings(job, self.workflow.rules, self._overhead_mb)
             task = self._job.queue_task(task_name(job), self._command(job), settings, f"Job {job.jobid}")
@@ -88,6 +91,7 @@ class Executor(RemoteExecutor):
             elif isinstance(task, reeve.ReeveError):
                 self._report_rejection(active, task)
             elif task.state == "completed":
+                self._unsuccessful_ids.discard(active.job.jobid)
                 self.report_job_success(active)
             else:
                 self._report_failure(active, self._job.describe_failure(task))
@@ -122,7 +126,7 @@ class Executor(RemoteExecutor):
 
     def _end_job(self, is_cancelled: bool) -> None:
         if self._job:
-            self._job.end(is_cancelled)
+            self._job.end(is_cancelled, is_completed=not self._unsuccessful_ids)
 
     def _command(self, job: JobExecutorInterface) -> list[str]:
         seconds = max(self.workflow.execution_settings.latency_wait, _FILE_SECONDS_MIN)

@@ -129,13 +129,13 @@ class WorkflowJob:
                 self._explanation = explanation
         self._explain_time = time.monotonic() + _IDLE_SECONDS
 
-    def end(self, is_cancelled: bool) -> None:
+    def end(self, is_cancelled: bool, is_completed: bool) -> None:
         """Closes the job, or cancels it if tasks remain. Waits for its end, so that no task writes files later."""
         if self._is_ending:
             return
         self._is_ending = True
         try:
-            if is_cancelled or not self._client.close_job(self._id).ended:
+            if is_cancelled or not self._client.close_job(self._id, completed=is_completed).ended:
                 self._client.cancel(self._id)
             self._watchdog.communicate(b"\n")
             self._client.wait(self._id, timeout=_STOP_SECONDS_MAX)

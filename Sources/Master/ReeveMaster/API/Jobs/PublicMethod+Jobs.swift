@@ -89,7 +89,7 @@ extension PublicMethod {
         return Reeve_Api_V1_Job(try await call.apply(command, toJob: request.jobID))
       },
       .unary(JobRPC.CloseJob.descriptor, .manageJob) { (request: Reeve_Api_V1_CloseJobRequest, call) in
-        Reeve_Api_V1_Job(try await call.apply(.close, toJob: request.jobID))
+        Reeve_Api_V1_Job(try await call.apply(request.completed ? .complete : .close, toJob: request.jobID))
       },
       .unary(JobRPC.DeleteJob.descriptor, .manageJob) { (request: Reeve_Api_V1_DeleteJobRequest, call) in
         try await call.rememberResponse {

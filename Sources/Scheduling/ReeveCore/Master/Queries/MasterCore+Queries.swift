@@ -123,6 +123,7 @@ extension MasterCore {
     progress.dataWarnings = cluster.state.pinnedVersions[number]?.warnings ?? []
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
+    if cluster.state.jobs.open(number)?.isCompleted == true { progress.outcome = .completed }
     if job.framework != .batch {
       progress.framework = cluster.state.frameworks[job.framework].info.id
       let end = cluster.state.frameworks[job.framework].end

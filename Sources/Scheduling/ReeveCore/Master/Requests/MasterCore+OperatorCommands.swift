@@ -63,10 +63,8 @@ extension MasterCore {
     case .confirmUpgrade(let version):
       commit(.versionSet(version), into: &effects)
       return 0
-    case .close:
-      var heads: Set<JobNumber> = []
-      for selector in selectors { heads.insert(try openJob(selector)) }
-      return heads.sorted().reduce(0) { $0 + close($1, .none, at: now.wall, into: &effects) }
+    case .close: return try closeJobs(selectors, .none, at: now, into: &effects)
+    case .complete: return try closeJobs(selectors, OpenJob.completion, at: now, into: &effects)
     case .cancel: return try cancelTasks(selectors, at: now, into: &effects)
     case .deleteFiles: return try deleteFiles(selectors, into: &effects)
     case .forget: return try forgetJobs(selectors, at: now, into: &effects)
@@ -94,6 +92,22 @@ extension MasterCore {
         into: &effects
       )
     }
+  }
+
+  private mutating func closeJobs(
+    _ selectors: [TaskSelector],
+    _ reason: FailureReason,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    var heads: Set<JobNumber> = []
+    for selector in selectors { heads.insert(try openJob(selector)) }
+    let unfinished = heads.filter { state.jobs.counts(of: $0).unfinished > 0 }
+    if reason == OpenJob.completion, let head = unfinished.min() {
+      let problem = "job \"\(state.jobs[head].spec.id)\" can't count as completed, because it has unfinished tasks"
+      throw Refusal(.conflict, field: "completed", problem, hint: "wait for them first")
+    }
+    return heads.sorted().reduce(0) { $0 + close($1, reason, at: now.wall, into: &effects) }
   }
 
   private mutating func deleteFiles(_ selectors: [TaskSelector], into effects: inout [MasterEffect])

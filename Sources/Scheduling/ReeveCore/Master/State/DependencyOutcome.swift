@@ -64,6 +64,7 @@ struct DependencyOutcome: Equatable, Sendable {
 extension JobTable {
   /// Results of a job's tasks. An open job that was stopped counts as one more cancelled task.
   func outcomes(of head: JobNumber) -> DependencyOutcome {
+    if open(head)?.isCompleted == true { return DependencyOutcome(.succeeded) }
     var outcomes = DependencyOutcome(counts(of: head))
     if let openJob = open(head), openJob.isStopped { outcomes.count(.cancelled, 1) }
     outcomes.excuseSkipped(isOver: isOver(head))

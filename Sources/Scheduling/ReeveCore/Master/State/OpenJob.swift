@@ -12,7 +12,7 @@ package struct OpenJob: Equatable, Sendable {
   private(set) var entryCount = 0
   private(set) var archived = ArchivedAdditions()
   package private(set) var closed = WallTime.none
-  /// Reason why the whole job was stopped. `.none`: the job is open, or was closed normally.
+  /// Reason why the whole job was stopped, or `completion`. `.none`: the job is open, or was closed normally.
   package private(set) var closedFor = FailureReason.none
   package var ended = WallTime.none
   private var partNames: [String: JobNumber] = [:]
@@ -21,6 +21,9 @@ package struct OpenJob: Equatable, Sendable {
   /// Entry names that end in a number, such as `tile.3`: the numbers by the part before the dot.
   private var numericSuffixesByStem: [String: Set<UInt32>] = [:]
 
+  /// The reason for closing a job whose failed tasks are no longer needed.
+  static let completion = FailureReason.notNeeded
+
   /// Index of an entry in a part of the job.
   struct Location: Equatable, Sendable {
     var part: JobNumber
@@ -28,7 +31,9 @@ package struct OpenJob: Equatable, Sendable {
   }
 
   package var isOpen: Bool { closed == .none }
-  package var isStopped: Bool { closedFor != .none }
+  package var isStopped: Bool { closedFor != .none && !isCompleted }
+  /// Whether its owner has closed it as completed, so that its failed tasks don't count.
+  var isCompleted: Bool { closedFor == Self.completion }
   package var isOver: Bool { !isOpen && counts.unfinished == 0 }
 
   /// Adds a part.

@@ -78,4 +78,19 @@ import Testing
     #expect(master.core.state.frameworks[FrameworkNumber(2)].end?.outcome == .cancelled)
     #expect(master.replayed == master.core.state && master.core.violations() == [])
   }
+
+  @Test mutating func `the owner of an open job can close it as completed, like a framework`() {
+    var spec = JobSpec.of(1, id: "j")
+    spec.isOpen = true
+    master.submit(spec)
+    var dependent = JobSpec.of(1, id: "later")
+    dependent.externalDependencies = [ExternalDependency(entry: 0, job: "j", task: "")]
+    master.order(.complete, "j")
+    #expect(firstJob()?.isOpen == true)
+    master.report { [end = master.end(1, .exitCode)] in $0.ends = [end] }
+    master.order(.complete, "j")
+    master.submit(dependent)
+    #expect(firstJob()?.shown == "completed" && master.state(2) == .assigned)
+    #expect(master.replayed == master.core.state && master.core.violations() == [])
+  }
 }

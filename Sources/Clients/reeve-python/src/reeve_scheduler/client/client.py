@@ -169,9 +169,12 @@ class Client:
         )
         return decode_job(self._connection.call("JobService/AddTasks", request, jobs_pb.AddTasksResponse).job)
 
-    def close_job(self, job: Target) -> Job:
-        """Closes an open job, so that it ends with its last task."""
-        request = jobs_pb.CloseJobRequest(job_id=_job_id(job))
+    def close_job(self, job: Target, *, completed: bool = False) -> Job:
+        """Closes an open job, so that it ends with its last task.
+
+        With `completed`, its failed tasks don't count for its state. All tasks must then have ended.
+        """
+        request = jobs_pb.CloseJobRequest(job_id=_job_id(job), completed=completed)
         return decode_job(self._connection.call("JobService/CloseJob", request, job_pb2.Job))
 
     # Follow.
