@@ -26,9 +26,9 @@ package struct ShareHistory: Hashable, Sendable {
 /// The smallest request of a role below its fair share that fits on no rack.
 package struct BlockedShape: Hashable, Sendable {
   package var framework: JobID
-  package var resources: Resources
+  package var resources: ResourceSet
 
-  package init(framework: JobID, resources: Resources) {
+  package init(framework: JobID, resources: ResourceSet) {
     self.framework = framework
     self.resources = resources
   }

@@ -173,7 +173,7 @@ package struct RoleRow: Row {
       Field("cpus", .thousandths(role.blockedRequest.cpuMillis)),
       Field("memory", .integer(role.blockedRequest.memoryBytes)),
       Field("disk", .integer(role.blockedRequest.diskBytes)),
-    ]
+    ] + Use.fields(of: role.blockedCustomResources)
   }
 
   /// The resources that a quota limits.
@@ -231,6 +231,7 @@ package struct RoleRow: Row {
     amounts.cpus = request.cpus
     amounts.memoryBytes = request.memoryBytes
     amounts.diskBytes = request.diskBytes
+    amounts.customResources = role.blockedCustomResources
     return amounts
   }
 

@@ -16,7 +16,8 @@ extension Reeve_Api_V1_Role {
     share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
     history = Reeve_Api_V1_ShareHistory(view.history)
     if let blocked = view.blocked {
-      blockedRequest = Reeve_Api_V1_Resources(blocked.resources)
+      blockedRequest = Reeve_Api_V1_Resources(blocked.resources.standard)
+      blockedCustomResources = blocked.resources.customUnits
       blockedFrameworkID = blocked.framework.text
     }
     preemptedCount = Int64(view.wasted.preempted)

@@ -182,7 +182,7 @@ extension AllocatorView {
     return sizes.min { $0.share < $1.share }.map {
       BlockedShape(
         framework: cluster.state.frameworks[$0.key.framework].info.id,
-        resources: cluster.shapes.resources(of: $0.key.shape)
+        resources: cluster.shapes.amounts(of: $0.key.shape)
       )
     }
   }

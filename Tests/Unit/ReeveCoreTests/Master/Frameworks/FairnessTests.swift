@@ -55,7 +55,7 @@ import Testing
     master.offer(.cores(0), largest: .cores(8))
     let roles = roles()
     #expect(roles.map(\.role.name) == ["batch", "other"])
-    #expect(roles[1].blocked == BlockedShape(framework: "f", resources: .cores(2)))
+    #expect(roles[1].blocked == BlockedShape(framework: "f", resources: ResourceSet(.cores(2))))
     #expect(roles[0].blocked == nil)
   }
 
@@ -80,5 +80,15 @@ import Testing
     #expect(users.map(\.name) == ["ada", "bob"])
     #expect(users.map(\.now.share) == [0.75, 0.25])
     #expect(users.map(\.now.fairShare) == [0.75, 0.25])
+  }
+
+  @Test mutating func `the blocked shape of a role has its GPUs`() {
+    master.submit(.of(8))
+    master.subscribe("f", on: one, role: "other")
+    var demand = ShapeDemand(key: 1, resources: .cores(2), count: 1)
+    demand.units = [CustomResourceAmount(gpuMillis: 1_000)]
+    master.say(.demand([demand]), on: one)
+    master.offer(.cores(0), largest: .cores(8))
+    #expect(roles()[1].blocked?.resources == ResourceSet(.cores(2), demand.units))
   }
 }
