@@ -869,6 +869,12 @@ public nonisolated struct Reeve_Api_V1_Role: @unchecked Sendable {
     set {_uniqueStorage()._usedCustomResources = newValue}
   }
 
+  /// The GPUs and other custom resources of `blocked_request`, by name.
+  public var blockedCustomResources: Dictionary<String,Double> {
+    get {_storage._blockedCustomResources}
+    set {_uniqueStorage()._blockedCustomResources = newValue}
+  }
+
   /// Only from `UpdateRole`: a line for each resource of the request that no node or pool has.
   public var warnings: [String] {
     get {_storage._warnings}
@@ -2128,7 +2134,7 @@ nonisolated extension Reeve_Api_V1_PriorityTerm: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Role"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}weight\0\u{1}guarantee\0\u{1}limit\0\u{3}framework_count\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{1}history\0\u{3}blocked_request\0\u{3}blocked_framework_id\0\u{3}preempted_count\0\u{3}preempted_cpu_duration\0\u{3}used_custom_resources\0\u{2}~\u{1}warnings\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}weight\0\u{1}guarantee\0\u{1}limit\0\u{3}framework_count\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{1}history\0\u{3}blocked_request\0\u{3}blocked_framework_id\0\u{3}preempted_count\0\u{3}preempted_cpu_duration\0\u{3}used_custom_resources\0\u{3}blocked_custom_resources\0\u{2}}\u{1}warnings\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -2145,6 +2151,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
     var _preemptedCount: Int64 = 0
     var _preemptedCpuDuration: SwiftProtobuf.Google_Protobuf_Duration? = nil
     var _usedCustomResources: Dictionary<String,Double> = [:]
+    var _blockedCustomResources: Dictionary<String,Double> = [:]
     var _warnings: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
@@ -2170,6 +2177,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
       _preemptedCount = source._preemptedCount
       _preemptedCpuDuration = source._preemptedCpuDuration
       _usedCustomResources = source._usedCustomResources
+      _blockedCustomResources = source._blockedCustomResources
       _warnings = source._warnings
     }
   }
@@ -2203,6 +2211,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._preemptedCount) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._preemptedCpuDuration) }()
         case 14: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
+        case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._blockedCustomResources) }()
         case 140: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
         default: break
         }
@@ -2258,6 +2267,9 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._usedCustomResources.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: _storage._usedCustomResources, fieldNumber: 14)
       }
+      if !_storage._blockedCustomResources.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: _storage._blockedCustomResources, fieldNumber: 15)
+      }
       if !_storage._warnings.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 140)
       }
@@ -2284,6 +2296,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._preemptedCount != rhs_storage._preemptedCount {return false}
         if _storage._preemptedCpuDuration != rhs_storage._preemptedCpuDuration {return false}
         if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
+        if _storage._blockedCustomResources != rhs_storage._blockedCustomResources {return false}
         if _storage._warnings != rhs_storage._warnings {return false}
         return true
       }

@@ -750,6 +750,10 @@ public nonisolated struct Reeve_Api_V1_CloseJobRequest: Sendable {
   /// Required. The ID of a job that was created with `open`.
   public var jobID: String = String()
 
+  /// If true, the job counts as completed although tasks have failed, for example because later tasks have replaced
+  /// them. All its tasks must have ended.
+  public var completed: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2135,7 +2139,7 @@ nonisolated extension Reeve_Api_V1_UpdateJobRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_CloseJobRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CloseJobRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}completed\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2144,6 +2148,7 @@ nonisolated extension Reeve_Api_V1_CloseJobRequest: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.completed) }()
       default: break
       }
     }
@@ -2153,11 +2158,15 @@ nonisolated extension Reeve_Api_V1_CloseJobRequest: SwiftProtobuf.Message, Swift
     if !self.jobID.isEmpty {
       try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
     }
+    if self.completed != false {
+      try visitor.visitSingularBoolField(value: self.completed, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_CloseJobRequest, rhs: Reeve_Api_V1_CloseJobRequest) -> Bool {
     if lhs.jobID != rhs.jobID {return false}
+    if lhs.completed != rhs.completed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

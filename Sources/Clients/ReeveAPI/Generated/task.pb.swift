@@ -892,7 +892,7 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._parameters = newValue}
   }
 
-  /// Private. The values that a completed task has set with `reeve task output KEY=VALUE`. At most 4 KiB in all.
+  /// Private. The values that an ended task has set with `reeve task output KEY=VALUE`. At most 4 KiB in all.
   public var results: Dictionary<String,String> {
     get {_storage._results}
     set {_uniqueStorage()._results = newValue}

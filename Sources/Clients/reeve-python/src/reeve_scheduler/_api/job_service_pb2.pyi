@@ -82,10 +82,12 @@ class ChangeJobsResponse(_message.Message):
     def __init__(self, task_count: _Optional[int] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class CloseJobRequest(_message.Message):
-    __slots__ = ["job_id"]
+    __slots__ = ["completed", "job_id"]
+    COMPLETED_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    completed: bool
     job_id: str
-    def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., completed: bool = ...) -> None: ...
 
 class CreateJobFromStreamRequest(_message.Message):
     __slots__ = ["job_id", "last", "request_id", "resume", "spec", "tasks"]
