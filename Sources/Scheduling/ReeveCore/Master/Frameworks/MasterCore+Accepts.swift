@@ -22,7 +22,7 @@ extension MasterCore {
     spec.user = cluster.state.frameworks[framework].info.user
     try resolveInputSets(of: &spec)
     applyDefaults(to: &spec)
-    if try isRepetition(spec, defaults, by: framework) {
+    if try isRepetition(spec, defaults) {
       for id in ids where allocator.offer(id)?.framework == framework {
         allocator.takeBack(id, &cluster, &frameworks)
       }
@@ -112,12 +112,9 @@ extension MasterCore {
   }
 
   /// Whether the same accept has succeeded before. Its offers are gone, so its tasks supply the defaults.
-  private func isRepetition(_ spec: JobSpec, _ defaults: [SliceDefaults], by framework: FrameworkNumber)
-    throws(Refusal) -> Bool
-  {
+  private func isRepetition(_ spec: JobSpec, _ defaults: [SliceDefaults]) throws(Refusal) -> Bool {
     var spec = spec
-    if let part = cluster.state.jobs.open(cluster.state.frameworks[framework].job)?.part(named: spec.addition)
-    {
+    if let part = state.addition(namedLike: spec) {
       for (i, earlier) in zip(defaults.indices, cluster.state.jobs[part].spec.templates) {
         defaults[i].apply(earlier.shape, to: &spec.templates[i])
       }

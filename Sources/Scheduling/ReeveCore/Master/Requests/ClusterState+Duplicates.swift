@@ -61,10 +61,9 @@ extension ClusterState {
     return jobs[head].spec.key == spec.key
   }
 
-  /// Whether an open job already has an addition with this name.
-  func isRepeatedAddition(_ spec: JobSpec) -> Bool {
-    guard !spec.addition.isEmpty, let head = jobs[spec.id, of: spec.user] else { return false }
-    return jobs.open(head)?.part(named: spec.addition) != nil
+  /// The earlier addition with the name of this one.
+  func addition(namedLike spec: JobSpec) -> JobNumber? {
+    jobs[spec.id, of: spec.user].flatMap { jobs.open($0)?.part(named: spec.addition) }
   }
 
   /// The advice for a user who has submitted a job with the ID of this one.
@@ -91,7 +90,7 @@ extension ClusterState {
         hint: "submit a job with --open to add tasks later"
       )
     }
-    if let part = openJob.part(named: spec.addition) {
+    if let part = addition(namedLike: spec) {
       if spec.repeats(jobs[part].spec) { return true }
       throw Refusal(
         .conflict,
