@@ -1,5 +1,14 @@
 import ReeveModel
 
+extension TaskTemplate {
+  /// The shape of a task that has grown to its `memoryMax`.
+  var grownShape: Shape {
+    var grown = shape
+    grown.resources.memory = memoryMax ?? grown.resources.memory
+    return grown
+  }
+}
+
 // The parts of a request that depend on the nodes and pools.
 extension Cluster {
   private static let partitionAttribute = "partition"
@@ -19,8 +28,7 @@ extension Cluster {
         }
       }
       guard spec.templates[i].placement.isExclusive else { continue }
-      var shape = spec.templates[i].shape
-      shape.resources.memory = spec.templates[i].memoryMax ?? shape.resources.memory
+      let shape = spec.templates[i].grownShape
       let counts = if let known = gpus[shape] { known } else { try gpuCounts(ofNodesFor: shape) }
       gpus[shape] = counts
       guard counts.lowerBound > 0 else { continue }

@@ -165,10 +165,8 @@ extension MasterCore {
       return (nodes.haveAllReported ? nodes.lacksDriver(for: container.constraint, field: field) : nil)
         ?? refusal
     }
-    guard let memoryLimit = template.memoryMax else { return nil }
-    var shape = template.shape
-    shape.resources.memory = memoryLimit
-    var refusal = neverFits(shape, field: field, &nodes)
+    guard template.memoryMax != nil else { return nil }
+    var refusal = neverFits(template.grownShape, field: field, &nodes)
     refusal?.field = "\(field).memory.max"
     return refusal
   }
