@@ -10,7 +10,9 @@ package struct ClusterMetrics: Sendable {
   package func text() async -> MetricsText {
     var text = MetricsText()
     if case .overview(let overview) = await cluster.answer(.overview) { Self.write(overview, to: &text) }
-    if case .usage(let ledger) = await cluster.answer(.usage(includesRunning: false)) { Self.write(ledger, to: &text) }
+    if case .usage(let ledger) = await cluster.answer(.usage(includesRunning: false)) {
+      Self.write(ledger, to: &text)
+    }
     let masters = await cluster.masters()
     for master in masters {
       for part in MasterFaults.all.names {

@@ -42,6 +42,17 @@ import Testing
     }
   }
 
+  @Test mutating func `an explanation names the owner of a dependency with an ambiguous ID`() {
+    for user in ["ann", "bob"] { master.submit(job("night", of: user)) }
+    var later = job("later", of: "bob")
+    later.externalDependencies = [ExternalDependency(entry: 0, job: "ann@night", task: "")]
+    master.submit(later)
+    master.turn(.asked(master.request(), .explain(TaskSelector(job: JobID("later")))))
+    var sentence = ""
+    for case .answered(_, .explained(let explanation)) in master.sent { sentence = explanation.sentence }
+    #expect(sentence.hasPrefix("Waiting for ann@night/"))
+  }
+
   @Test mutating func `users have their own framework IDs`() {
     for (session, user) in ["ann", "bob", "ann"].enumerated() {
       master.turn(

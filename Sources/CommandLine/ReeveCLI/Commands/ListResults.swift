@@ -45,7 +45,7 @@ struct ListResults: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    return try await connection.with { client in
+    try await connection.with { client in
       let table = try await read(client)
       let keys = sort.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map {
         String($0)

@@ -109,7 +109,12 @@ extension JobArchive {
   }
 
   /// The first rows of a query for numbers and sizes.
-  private static func numbers(_ sql: String, _ values: [Value], upTo bytes: Int64, in database: SQLiteDatabase)
+  private static func numbers(
+    _ sql: String,
+    _ values: [Value],
+    upTo bytes: Int64,
+    in database: SQLiteDatabase
+  )
     throws -> [Int64]
   {
     let rows = try database.rows(sql, values) { (number: $0.integer(0), bytes: $0.integer(1)) }

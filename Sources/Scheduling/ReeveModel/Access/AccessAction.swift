@@ -105,7 +105,8 @@ extension Query {
 extension OperatorCommand {
   package var action: AccessAction {
     switch self {
-    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles, .forget,
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles,
+      .forget,
       .removeFramework, .requeue, .signal, .update:
       .manageJob
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,

@@ -67,7 +67,8 @@ package enum OperatorCommand: Hashable, Sendable {
       .moveNodes, .schedule, .acceptDataSet,
       .removeNode, .pools, .channel, .confirmUpgrade:
       true
-    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles, .forget,
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles,
+      .forget,
       .requeue, .signal, .update:
       false
     }

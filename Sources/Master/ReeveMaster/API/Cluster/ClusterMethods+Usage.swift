@@ -24,7 +24,9 @@ extension ClusterMethods {
         hint: "choose an earlier start"
       )
     }
-    let ledger = try await call.fetch(.usage(includesRunning: true)) { if case .usage(let ledger) = $0 { ledger } else { nil } }
+    let ledger = try await call.fetch(.usage(includesRunning: true)) {
+      if case .usage(let ledger) = $0 { ledger } else { nil }
+    }
     let report = UsageReport(of: ledger, days: start / day..<endDay, by: grouping)
     var response = Reeve_Api_V1_UsageReport()
     response.startTime.seconds = Int64(report.days.lowerBound) * 86_400

@@ -157,7 +157,9 @@ extension ClusterState {
     for saved in archived.parts.dropFirst(isNewJob ? 0 : 1) {
       var part = Job(saved.job, head: archived.head, framework: framework)
       _ = part.restore(saved)
-      if !isNewJob, part.spec.id != jobs[archived.head].spec.id { part.rename(to: jobs[archived.head].spec.id) }
+      if !isNewJob, part.spec.id != jobs[archived.head].spec.id {
+        part.rename(to: jobs[archived.head].spec.id)
+      }
       parts.append(part)
       for (number, template) in zip(part.templateIndices, saved.job.templates) { byNumber[number] = template }
     }

@@ -18,7 +18,9 @@ extension ClusterState {
   mutating func insert(_ sortedJobs: [ArchivedJob], namedAsIn current: JobTable) {
     for job in insertions(of: sortedJobs) {
       insert(job)
-      if current.has(job.head), current[job.head].spec.id != jobs[job.head].spec.id { jobs.renumber(job.head) }
+      if current.has(job.head), current[job.head].spec.id != jobs[job.head].spec.id {
+        jobs.renumber(job.head)
+      }
     }
   }
 

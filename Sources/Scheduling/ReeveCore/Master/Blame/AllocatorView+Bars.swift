@@ -47,7 +47,7 @@ extension ClusterState {
   func explainHold(_ view: TaskView, in job: JobNumber) -> Explanation {
     let prologReason = limits.bars.prologHolds[jobs[job].head]
     let subject = prologReason.map { "The job is held, because \($0)" } ?? "The task is held"
-    let name = prologReason == nil ? fullName(of: view.number) : jobs[job].spec.id.text
+    let name = prologReason == nil ? fullName(of: view.number) : fullName(ofJob: job)
     let advice = limits.operatorHolds.hasTask(view.number) ? "Only an operator can release" : "Release"
     return Explanation(
       task: view,

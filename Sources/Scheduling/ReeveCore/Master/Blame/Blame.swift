@@ -57,7 +57,7 @@ struct Blame: Sendable {
       let cause: NodeBar.Cause = failure.hook == .prolog ? .prolog : .epilog
       var bar = NodeBar(node: node.number, user: failure.user, cause: cause, reason: node.health.problem)
       if let head = state.jobs.number(of: failure.task).map({ state.jobs[$0].head }) {
-        bar.reason = "job \(state.jobs[head].spec.id): \(bar.reason)"
+        bar.reason = "job \(state.fullName(ofJob: head)): \(bar.reason)"
         if cause == .prolog { bar.job = head }
       }
       faults.append(Fault(bar: bar, task: failure.task))

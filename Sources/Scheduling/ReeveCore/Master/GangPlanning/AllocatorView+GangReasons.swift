@@ -87,6 +87,6 @@ extension AllocatorView {
       let key = allocator.claims[node].first(where: { $0.rule.type == GangRule.self })?.owner
     else { return "" }
     return key.lane == nil
-      ? cluster.state.jobs[cluster.state.frameworks[key.framework].job].spec.id.text : ownerName(of: key)
+      ? cluster.state.fullName(ofJob: cluster.state.frameworks[key.framework].job) : ownerName(of: key)
   }
 }

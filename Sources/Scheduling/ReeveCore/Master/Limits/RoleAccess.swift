@@ -71,7 +71,7 @@ extension ClusterState {
       throw Refusal(
         .conflict,
         field: "role",
-        "role \(name.quoted) has the unfinished job \"\(jobs.jobs[i].spec.id)\"",
+        "role \(name.quoted) has the unfinished job \"\(fullName(ofJob: jobs.jobs[i].number))\"",
         hint: "wait for its jobs or cancel them; `reeve ps -o wide` shows the roles"
       )
     }

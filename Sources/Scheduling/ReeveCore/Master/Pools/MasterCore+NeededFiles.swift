@@ -88,7 +88,7 @@ extension MasterCore {
       : ", and can't copy them to node \(name.quoted): \(problem)"
   }
 
-  private func quotedID(of job: JobNumber) -> String { cluster.state.jobs[job].spec.id.text.quoted }
+  private func quotedID(of job: JobNumber) -> String { state.fullName(ofJob: job).quoted }
 
   /// Describes the outputs or uploads on a node that are still needed. `nil`: none are.
   private func neededData(

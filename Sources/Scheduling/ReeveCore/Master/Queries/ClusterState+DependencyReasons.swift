@@ -55,7 +55,7 @@ extension ClusterState {
     let unfinished = parts.first { jobs[$0].counts.unfinished > 0 }
     // If all tasks of an open job have ended, the dependency waits until the job is closed.
     guard let part = jobs.isOver(target.job) ? parts.first : unfinished else {
-      return Explanation.Ancestor(job: jobs[target.job].spec.id, task: "", state: .blocked)
+      return Explanation.Ancestor(job: JobID(fullName(ofJob: target.job)), task: "", state: .blocked)
     }
     return ancestor(in: 0..<jobs[part].count, of: part)
   }
@@ -63,7 +63,7 @@ extension ClusterState {
   private func ancestor(in taskIndices: Range<Int>, of job: JobNumber) -> Explanation.Ancestor {
     let taskIndex = jobs[job].firstUnfinished(in: taskIndices) ?? taskIndices.lowerBound
     return Explanation.Ancestor(
-      job: jobs[job].spec.id,
+      job: JobID(fullName(ofJob: job)),
       task: jobs[job].name(at: taskIndex),
       state: jobs[job].states[taskIndex]
     )

@@ -51,7 +51,7 @@ extension ClusterState {
           .conflict,
           field: "job",
           "job \"\(id)\" hasn't ended, so its files can't be deleted",
-          hint: "wait for it, or run `reeve cancel \(id)` first"
+          hint: "wait for it, or run `reeve cancel \(fullName(ofJob: job))` first"
         )
       }
       guard inputs?.contains(jobs[job].spec.fileID.text) == false else {

@@ -104,7 +104,8 @@ extension MasterCore {
     for selector in selectors { heads.insert(try openJob(selector)) }
     let unfinished = heads.filter { state.jobs.counts(of: $0).unfinished > 0 }
     if reason == OpenJob.completion, let head = unfinished.min() {
-      let problem = "job \"\(state.jobs[head].spec.id)\" can't count as completed, because it has unfinished tasks"
+      let problem =
+        "job \"\(state.jobs[head].spec.id)\" can't count as completed, because it has unfinished tasks"
       throw Refusal(.conflict, field: "completed", problem, hint: "wait for them first")
     }
     return heads.sorted().reduce(0) { $0 + close($1, reason, at: now.wall, into: &effects) }

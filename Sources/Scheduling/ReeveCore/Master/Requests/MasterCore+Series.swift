@@ -101,7 +101,7 @@ extension MasterCore {
           guard jobs[source].spec.files.isDeleted, !heads.contains(source), jobs.reusers(of: source).isEmpty
           else { continue }
           problem = "it reads files of job \"\(jobs[source].spec.id)\", which were deleted"
-          hint = "make them again with `reeve retry --completed \(jobs[source].spec.id)`"
+          hint = "make them again with `reeve retry --completed \(state.fullName(ofJob: source))`"
         } else {
           let isForgotten = jobs.removed.forgottenSets[fileID].map { job < $0 } ?? false
           guard isForgotten || fileID.isNumber || fileID.isFileID else { continue }

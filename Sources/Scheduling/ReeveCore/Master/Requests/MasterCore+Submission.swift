@@ -26,7 +26,8 @@ extension MasterCore {
     var spec = try cluster.state.withID(spec)
     var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now)) + spec.valueWarnings
     applyDefaults(to: &spec)
-    let isRepeated = spec.addition.isEmpty ? state.isRepeatedCall(spec) : state.addition(namedLike: spec) != nil
+    let isRepeated =
+      spec.addition.isEmpty ? state.isRepeatedCall(spec) : state.addition(namedLike: spec) != nil
     if !isRepeated { warnings += try cluster.complete(&spec) }
     try resolveInputSets(of: &spec)
     try state.checkOwner(of: spec)

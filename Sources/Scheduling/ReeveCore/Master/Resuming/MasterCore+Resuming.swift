@@ -30,8 +30,8 @@ extension MasterCore {
   func checkNotReused(_ runs: [TaskRange]) throws(Refusal) {
     for (job, _) in cluster.state.jobs.taskIndices(of: runs) {
       if let reuser = cluster.state.jobs.reusers(of: job).last {
-        let id = cluster.state.jobs[job].spec.id
-        let newID = cluster.state.jobs[reuser].spec.id
+        let id = state.fullName(ofJob: job)
+        let newID = state.fullName(ofJob: reuser)
         throw Refusal(
           .conflict,
           field: "job",

@@ -21,7 +21,8 @@ extension ClusterState {
 
   /// `JOB`, or `USER@JOB` if other users have a job with the same ID.
   func fullName(ofJob job: JobNumber) -> String {
-    "\(jobs.ids.all(jobs[job].spec.id).count > 1 ? jobs[job].spec.qualifiedID : jobs[job].spec.id)"
+    let isAmbiguous = jobs.ids.all(jobs[job].spec.id).contains { jobs[$0].spec.user != jobs[job].spec.user }
+    return "\(isAmbiguous ? jobs[job].spec.qualifiedID : jobs[job].spec.id)"
   }
 
   /// `JOB/TASK`, or `USER@JOB/TASK` if other users have a job with the same ID.

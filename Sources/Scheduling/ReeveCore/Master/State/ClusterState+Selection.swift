@@ -171,7 +171,7 @@ extension ClusterState {
       .notFound,
       field: "task",
       "task \"\(name)\" not found in job \"\(jobs[head].spec.id)\"",
-      hint: "list its tasks with `reeve ps \(jobs[head].spec.id)`"
+      hint: "list its tasks with `reeve ps \(fullName(ofJob: head))`"
     )
   }
 
@@ -182,7 +182,7 @@ extension ClusterState {
   {
     let arrays = jobs.arrays(of: head)
     guard arrays.count == 1 else {
-      let id = jobs[head].spec.id
+      let id = fullName(ofJob: head)
       throw Refusal(
         .notFound,
         field: "task",
@@ -210,7 +210,7 @@ extension ClusterState {
           .notFound,
           field: "task",
           "index \(indices) not found in job \"\(jobs[number].spec.id)\"",
-          hint: "list its tasks with `reeve ps \(jobs[number].spec.id)`"
+          hint: "list its tasks with `reeve ps \(fullName(ofJob: number))`"
         )
       }
       selectedIndices.append(start + elements.lowerBound..<start + elements.upperBound)

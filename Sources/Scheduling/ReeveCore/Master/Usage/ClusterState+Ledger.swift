@@ -44,7 +44,13 @@ extension ClusterState {
     var runs: [UsageRun] = []
     for task in active.keys.sorted() {
       guard let attempt = active[task] else { continue }
-      let end = TaskEnd(attempt: attempt.attempt, task: task, reason: .none, started: attempt.started, ended: now)
+      let end = TaskEnd(
+        attempt: attempt.attempt,
+        task: task,
+        reason: .none,
+        started: attempt.started,
+        ended: now
+      )
       addUsage(of: end, attempt, size: limits.sizes[task], to: &runs)
     }
     var current = ledger
