@@ -12,11 +12,13 @@ extension AgentCore {
   }
 
   /// Lets other attempts use the CPUs and the memory of one whose result is delayed. An epilog would need them.
+  ///
+  /// An attempt that holds anything else frees all at once. Otherwise smaller tasks would take the CPUs before
+  /// an equal task fits.
   mutating func freeResources(of attempt: AttemptID, at now: Now) {
-    guard hooks == nil, let row = attempts[attempt] else { return }
-    let rest = Resources(cpuMillis: 0, memory: 0, disk: row.resources.disk)
-    attempts.resize(attempt, to: rest)
-    outbox.resize(ResizedAttempt(attempt: attempt, resources: rest))
+    guard hooks == nil, attempts.holdsOnlyCPUsAndMemory(attempt) else { return }
+    attempts.resize(attempt, to: .zero)
+    outbox.resize(ResizedAttempt(attempt: attempt, resources: .zero))
     startWaiting(at: now)
   }
 

@@ -117,6 +117,11 @@ package struct AttemptTable: Sendable {
     return units.hasFree(request.units) && (!request.isExclusive || rows.isEmpty)
   }
 
+  func holdsOnlyCPUsAndMemory(_ attempt: AttemptID) -> Bool {
+    guard let row = rows[attempt] else { return false }
+    return row.resources.disk == 0 && units[attempt].isEmpty && !row.isExclusive && row.antiAffinity.isEmpty
+  }
+
   private var usableResources: Resources {
     Resources(cpuMillis: total.cpuMillis, memory: total.memory, disk: usableDisk)
   }

@@ -39,6 +39,15 @@ import Testing
     #expect(story.effects == [])
   }
 
+  @Test mutating func `an attempt with a disk keeps all resources until its result`() {
+    let template = TaskTemplate.needing(Resources(cpuMillis: 1_000, memory: 1 << 30, disk: 1 << 20))
+    story = AgentStory.welcomed(total: template.resources)
+    story.at(1, .rackOrdered(1, .launch(.of([1], as: 1, carrying: [template.numbered(1)]))))
+    story.at(2, .started(1, .ms(2)))
+    story.at(3, .gone(1))
+    #expect(story.reported.resized == [] && story.reported.refused == [])
+  }
+
   @Test mutating func `a nearly full attempt grows by half, up to its maximum`() {
     run()
     use(800)
