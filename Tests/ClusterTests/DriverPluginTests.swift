@@ -86,7 +86,7 @@ extension ClusterTests.ParallelTests {
         submit saves --image app --sandbox --checkpoint state --retries 1 --retry-delay 0s --output kept -- sh -c '
           [ -e state/n ] && exec cp state/n kept
           echo 7 > state/n
-          reeve task resize --memory +64MiB && reeve task checkpoint && reeve ps && exit 9'
+          reeve task resize --memory 128MiB && reeve task checkpoint && reeve ps && exit 9'
         result saves; field saves "[a['exitCode'] for a in t['history']]"
         reeve run --image app --sandbox --input saves:kept -- cat kept
         """#,

@@ -41,6 +41,25 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `only a limit that a task has can change by an amount`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          """
+          reeve submit --id held --hold -- true; reeve run --id failed -- false
+          for option in --memory --disk; do
+            reeve resize held $option +256MiB
+            reeve retry failed $option +256MiB
+            reeve run -- reeve task resize $option +256MiB
+          done
+          reeve resize held --memory 1GiB --disk 1MiB && reeve resize held --memory +1GiB --disk +1MiB
+          """
+        )
+        #expect(ended.stderr.ranges(of: "has no memory limit to change").count == 3, "\(ended)")
+        #expect(ended.stderr.ranges(of: "has no disk limit to change").count == 3, "\(ended)")
+        #expect(ended.status == 0, "\(ended)")
+      }
+    }
+
     /// The agent samples the memory of tasks every two seconds. The task changes its use faster than that.
     @Test func `a task can return memory that it has just freed, but none that it has just taken`()
       async throws

@@ -46,6 +46,7 @@ struct ResizeRequests: Sendable {
     -> Resources
   {
     guard let old = running[attempt] else { return try await apply(change, to: attempt) }
+    try change.checkLimitsExist(of: old.resources, hasMemoryLimit: old.hasMemoryLimit)
     let requested = change.applied(to: old.resources)
     try requested.validate(at: "")
     defer { noteSize(of: attempt) }

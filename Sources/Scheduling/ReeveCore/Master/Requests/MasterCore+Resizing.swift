@@ -41,6 +41,7 @@ extension MasterCore {
       let template = cluster.state.templates[number.index]
       let shape = template.resized(by: change).shape
       do throws(Refusal) {
+        try change.checkLimitsExist(of: template.resources, hasMemoryLimit: template.memoryLimit != nil)
         try change.validate(for: template)
         if !cluster.state.jobs[job].spec.mayWaitForNodes, let refusal = neverFits(shape, field: "", &nodes) {
           throw refusal
