@@ -49,6 +49,8 @@ extension ClusterTests.ParallelTests {
         )
 
         guest.endNow()
+        let unnamed = try await cluster.reeve(["agent", "--data", cluster.data] + Self.rights)
+        #expect(unnamed.status != 0 && unnamed.stderr.contains("add --name guest"), "\(unnamed)")
         try await cluster.killRole("master")
         guest = try agent("guest", of: cluster)
         try await waitUntil("the node is up again") { try await states(cluster)["guest"] == "up" }

@@ -17,7 +17,7 @@ struct AgentRole: Command {
         reeve agent --cpus 8 --memory 32GiB  Offer only a part of the machine
 
       `reeve nodes invite` on the master prints the command with the invitation. The agent keeps its \
-      certificate in the data directory, so later starts don't need --join.
+      certificate in the data directory, so later starts need only the other options.
 
       With --virtual N, one process simulates N nodes, called NAME-0001 and so on. When the process ends, \
       their tasks are lost. Virtual and real nodes can't share a cluster.
@@ -144,6 +144,7 @@ struct AgentRole: Command {
     let invitation = try joining.takeInvitation()
     let data = data ?? ClusterAddress.dataDirectory()
     try limits.rights.validate(for: data)
+    if chosenName == nil, invitation == nil { try AgentCredentials.checkDefaultName(name, in: data) }
     try makeDirectory("\(data)/agent/\(name)")
     // Tasks get paths below this directory, and they start elsewhere.
     let directory = "\(try wholePath(data))/agent/\(name)"

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import Glibc
 import ReeveAgent
 import ReeveClient
@@ -55,6 +56,21 @@ struct AgentCredentials: Sendable {
     self.masters = masters
     joined = nil
     certificate = ProcessCertificate(ProcessName(.node, node), issuedBy: Authority(token))
+  }
+
+  /// Rejects a new node with the default name in the data directory of a joined one, whose tasks would run twice.
+  static func checkDefaultName(_ name: String, in data: String) throws(Refusal) {
+    func entries(_ path: String) -> [String] {
+      (try? FileManager.default.contentsOfDirectory(atPath: "\(data)/agent/\(path)")) ?? []
+    }
+    guard entries(name).isEmpty, let joined = entries("").filter({ entries($0).contains("identity") }).min()
+    else { return }
+    throw Refusal(
+      .conflict,
+      field: "name",
+      "\(data.quoted) has the node \(joined.quoted), but the default name is \(name.quoted)",
+      hint: "add --name \(joined), and repeat the other options of its first start, such as --cpus"
+    )
   }
 
   /// Without `--address`, a joined agent listens on the IP address from which it reaches the masters.
