@@ -36,3 +36,13 @@ def test_other_files_of_a_finished_job_are_rejected(cluster, name):
 def test_other_files_of_an_unfinished_job_cause_a_warning(cluster, job):
     ended = submit(cluster, f"{job}:other")
     assert ended.returncode == 0 and f'job "{job}" has no output "other"' in ended.stderr
+
+
+@pytest.mark.parametrize(("options", "is_warned"), [
+    (["--input=held:part-1"], True),
+    (["--input=held:part-1", "--after=held"], False),
+    (["--input=done:part-1"], False),
+])
+def test_a_file_that_is_yet_to_be_written_needs_a_dependency(cluster, options, is_warned):
+    ended = cluster.try_reeve("submit", "--hold", *options, "--", "true")
+    assert ended.returncode == 0 and ("submit with --after" in ended.stderr) == is_warned, ended.stderr

@@ -173,6 +173,7 @@ import Testing
     let end = story.reported.ends.first
     #expect(end?.attempt == 1 && end?.reason == .dataMissing)
     #expect(end?.detail?.message.contains("job:b") == true)
+    #expect(["--after", "--upload"].allSatisfy { end?.detail?.message.contains($0) == true })
     // Its resources are free again.
     launch(2, at: 30_002)
     #expect(story.spawned == [2])

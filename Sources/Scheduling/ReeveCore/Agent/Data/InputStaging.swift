@@ -362,7 +362,8 @@ package struct InputStaging: Sendable {
   private static let missingUploadMessage =
     "The files from --upload or --stdin aren't on any node that is up. Submit the job again to send them."
   private static let missingInputAdvice =
-    "Check that a job of yours has this file, and that it wasn't deleted and hasn't expired. "
+    "To wait for the task that writes it, use --after. To send a file of your own, use --upload instead. "
+    + "Otherwise check that it wasn't deleted and hasn't expired. "
     + "A node with a full disk also removes the files of its largest user."
 
   package var nextDeadline: Instant? { timers.min.map { max($0.time, timersResumeAt) } }
