@@ -42,7 +42,7 @@ extension TaskView {
   }
 
   /// The next step after a failure. `nil`: none is known.
-  package var failureHint: String? { permissionHint ?? sandboxHint ?? pipeHint ?? limitHint }
+  package var failureHint: String? { permissionHint ?? sandboxHint ?? outputHint ?? pipeHint ?? limitHint }
 
   /// Says why Reeve has repeated the task or its readers. `nil`: it hasn't.
   package var rerunNote: String? {
@@ -122,6 +122,20 @@ extension TaskView {
     guard lacksProgram || lacksFile else { return nil }
     return "The task starts in its sandbox, which has only its inputs and uploads. "
       + "Use absolute paths, or send your files with --upload."
+  }
+
+  /// The next step if the command hasn't left a declared output in the sandbox.
+  private var outputHint: String? {
+    guard reason == .dataMissing, let details, let message = details.end?.message,
+      message.contains("couldn't be published")
+    else { return nil }
+    if message.hasSuffix("isn't a regular file.") {
+      return "For the files of a directory, declare a pattern such as 'results/*'."
+    }
+    guard message.hasSuffix("not found.") else { return nil }
+    return details.startsInSandbox
+      ? "The task must write this file in its sandbox. To name a log, use --stdout instead."
+      : "Reeve looks for outputs in $REEVE_SANDBOX. Write them there, or leave out the task's directory."
   }
 
   private static let shellSyntax = Set(" \t\n|&;<>()$`*?\"'".unicodeScalars)
