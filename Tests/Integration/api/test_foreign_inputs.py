@@ -7,7 +7,7 @@ UP_OPTIONS = ["--nodes", "1"]
 
 @pytest.fixture(scope="module")
 def cluster(api_cluster):
-    write = "mkdir dir; touch part-1 dir/a live; reeve task publish live"
+    write = "mkdir dir; touch part-1 dir/a live; reeve task publish ./live"
     api_cluster.reeve("run", "--id=done", "--output=part-*", "--output=dir/*", "--", "sh", "-c", write)
     api_cluster.try_reeve("run", "--id=failed", "--output=part-*", "--", "false")
     api_cluster.reeve("submit", "--id=held", "--hold", "--array=1-2", "--output=part-%{index}", "--", "true")
@@ -46,3 +46,13 @@ def test_other_files_of_an_unfinished_job_cause_a_warning(cluster, job):
 def test_a_file_that_is_yet_to_be_written_needs_a_dependency(cluster, options, is_warned):
     ended = cluster.try_reeve("submit", "--hold", *options, "--", "true")
     assert ended.returncode == 0 and ("submit with --after" in ended.stderr) == is_warned, ended.stderr
+
+
+def test_paths_can_start_with_a_dot_and_a_checkpoint_can_end_with_a_slash(cluster):
+    cluster.reeve("run", "--id=dotted", "--output=./a", "--checkpoint=./state/", "--", "sh", "-c", "echo 1 >a")
+    assert cluster.reeve("run", "--input=dotted:./a", "--", "cat", "a").strip() == "1"
+    job = """tasks:
+      - {id: a, command: touch a, outputs: [./a], checkpoint: state/}
+      - {id: b, command: cat a, inputs: [./a], after: [a], checkpoint: {directory: ./state}}"""
+    cluster.reeve("submit", "--wait", "-f", "-", input=job)
+    assert "use a pattern" in cluster.try_reeve("submit", "--output=d/", "--", "true").stderr

@@ -1,3 +1,4 @@
+import ReeveJobFile
 import ReeveModel
 
 extension TaskOptions {
@@ -13,7 +14,7 @@ extension TaskOptions {
       return nil
     }
     return CheckpointRule(
-      directory: checkpoint,
+      directory: DeclaredPath.directory(checkpoint),
       interval: checkpointEvery ?? CheckpointRule.defaultInterval,
       warning: try checkpointWarn.map { text throws(Refusal) in
         try TimeWarning.parse(text, field: "--checkpoint-warn")

@@ -137,8 +137,8 @@ extension TaskOptions {
       warning: try warn.map { text throws(Refusal) in try TimeWarning.parse(text, field: "--warn") },
       // The labels of the command line are the job's.
       labels: [],
-      inputs: inputs,
-      outputs: outputs,
+      inputs: inputs.map(DeclaredPath.file),
+      outputs: outputs.map(DeclaredPath.file),
       checkpoint: try checkpointRule(),
       container: try container(in: context)
     )

@@ -139,7 +139,7 @@ extension JobFileReader {
           #"a directory, such as "state", or {"directory": "state", "every": "5m"}"#
         )
       }
-      return CheckpointRule(directory: document.string(value))
+      return CheckpointRule(directory: DeclaredPath.directory(document.string(value)))
     }
     var rule = CheckpointRule(directory: "")
     for (keyNode, value) in document.children(of: value) {
@@ -148,7 +148,7 @@ extension JobFileReader {
         throw unknownKey(word, at: keyNode, of: field, among: CheckpointKey.allCases.map(\.rawValue))
       }
       switch key {
-      case .directory: rule.directory = try text(of: value, "\(field.path).\(word)")
+      case .directory: rule.directory = DeclaredPath.directory(try text(of: value, "\(field.path).\(word)"))
       case .every: rule.interval = try duration(of: value, field)
       case .warning: rule.warning = try warning(of: value, field)
       }

@@ -85,8 +85,8 @@ extension JobFileReader {
     case .perNode:
       let ranks = try count(of: value, in: 0...Limits.ranksPerNode, field)
       fields.template.ranksPerNode = ranks > 0 ? ranks : nil
-    case .inputs: fields.template.inputs = try texts(of: value, field)
-    case .outputs: fields.template.outputs = try texts(of: value, field)
+    case .inputs: fields.template.inputs = try texts(of: value, field).map(DeclaredPath.file)
+    case .outputs: fields.template.outputs = try texts(of: value, field).map(DeclaredPath.file)
     case .retries: fields.template.retry = try retryRule(of: value, field)
     case .warning: fields.template.warning = try warning(of: value, field)
     case .checkpoint: fields.template.checkpoint = try checkpointRule(of: value, field)

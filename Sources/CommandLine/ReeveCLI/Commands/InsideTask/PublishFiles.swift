@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import ReeveClient
 import ReeveCommandClient
+import ReeveJobFile
 import ReeveModel
 import ReeveOutput
 
@@ -23,7 +24,7 @@ struct PublishFiles: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let agent = try connection.connectToAgent()
-    try agent.publish(paths)
+    try agent.publish(paths.map(DeclaredPath.file))
     return ExitStatus.done
   }
 }

@@ -127,9 +127,9 @@ extension TaskTemplate {
     if spec.hasStdoutPath { outputFiles.stdout = spec.stdoutPath }
     if spec.hasStderrPath { outputFiles.stderr = spec.stderrPath }
     if spec.hasAppendOutput { outputFiles.appends = spec.appendOutput }
-    if !spec.inputs.isEmpty { inputs = spec.inputs + inputs.filter { DataName.isUpload($0) } }
+    if !spec.inputs.isEmpty { inputs = spec.inputs.map(DeclaredPath.file) + inputs.filter { DataName.isUpload($0) } }
     if !spec.uploads.isEmpty { add(uploads: try DataName.uploads(spec.uploads, field: "uploads")) }
-    if !spec.outputs.isEmpty { outputs = spec.outputs }
+    if !spec.outputs.isEmpty { outputs = spec.outputs.map(DeclaredPath.file) }
   }
 
   /// Adds the names of uploaded archives to the inputs, unless the task has them.
@@ -171,7 +171,7 @@ extension TimeWarning {
 extension CheckpointRule {
   fileprivate init(_ policy: Reeve_Api_V1_CheckpointPolicy) throws(Refusal) {
     guard !policy.directory.isEmpty else { throw .missing("checkpoint.directory") }
-    self.init(directory: policy.directory)
+    self.init(directory: DeclaredPath.directory(policy.directory))
     if policy.hasInterval { interval = try TimeSpan(policy.interval, field: "checkpoint.interval") }
     if policy.hasWarning { warning = try TimeWarning(policy.warning, field: "checkpoint.warning") }
   }
