@@ -1,11 +1,12 @@
 """Tests amounts, demands and cluster discovery."""
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 from certificates import authority
 
-from reeve_scheduler import Cluster, Constraint, Demand, ReeveError, Resources, quantity, wire
+from reeve_scheduler import Cluster, Constraint, Demand, ReeveError, ReeveExecutor, Resources, TaskSpec, quantity, wire
 
 
 @pytest.mark.parametrize(
@@ -131,3 +132,28 @@ def test_a_demand_says_what_nodes_must_be() -> None:
         ("zone", ["a", "b"], False),
         ("disk", ["hdd"], True),
     ]
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "advice"),
+    [
+        ("constraints", ["rack=rack-1"], "Constraint("),
+        ("constraints", {"rack": "rack-1"}, "Constraint("),
+        ("prefer", Constraint("node", ["node-1"]), "Constraint("),
+        ("array", [1, 5], '"1,5"'),
+        ("checkpoint", "state", "help(Settings)"),
+        ("env", ["A=1"], "help(Settings)"),
+    ],
+)
+def test_a_setting_of_another_type_gets_advice(key: str, value: Any, advice: str) -> None:
+    with pytest.raises(ReeveError) as caught:
+        TaskSpec("t", ["true"], **{key: value})
+    assert caught.value.field == key
+    assert advice in caught.value.hint
+
+
+@pytest.mark.parametrize("key", ["constraints", "prefer"])
+def test_an_executor_rejects_constraints_as_texts_at_once(key: str) -> None:
+    settings: dict[str, Any] = {key: ["rack=rack-1"]}
+    with pytest.raises(ReeveError, match="invalid constraints"):
+        ReeveExecutor(1, **settings)

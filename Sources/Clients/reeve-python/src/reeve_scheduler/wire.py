@@ -21,7 +21,7 @@ def demand(demands: Iterable[Demand]) -> pb.SetDemand:
                 ),
                 count=demand.count,
                 constraints=encode_constraints(demand.constraints),
-                prefer=encode_constraints(demand.prefer),
+                prefer=encode_constraints(demand.prefer, "prefer"),
                 preferred_racks=texts(demand.racks),
                 preference_timeout=duration(demand.wait, f"demands[{index}].wait"),
                 pinned=demand.pinned,

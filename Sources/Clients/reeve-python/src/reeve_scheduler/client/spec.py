@@ -6,7 +6,7 @@ import os
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import Any, Literal, TypedDict, Unpack, cast
+from typing import Any, Literal, SupportsIndex, TypedDict, Unpack, cast
 
 from google.protobuf.duration_pb2 import Duration
 from google.protobuf.timestamp_pb2 import Timestamp
@@ -395,8 +395,11 @@ def _array(indices: int | range | str | None, values: Iterable[object] | None, m
         array.indices = f"{indices[0]}-{indices[-1]}:{indices.step}"
     elif isinstance(indices, str):
         array.indices = indices
-    elif indices is not None:
+    elif isinstance(indices, SupportsIndex):
         array.count = indices
+    elif indices is not None:
+        hint = 'pass a number of tasks, a range, or a text such as "1,5"'
+        raise ReeveError("invalid", f"a {type(indices).__name__} can't give the indices", "array", hint)
     return array
 
 
@@ -451,12 +454,16 @@ def _checkpoint(rule: Checkpoint, field: str) -> job_pb2.CheckpointPolicy:
     return job_pb2.CheckpointPolicy(directory=rule.directory, interval=duration(rule.interval, field), warning=warning)
 
 
-def encode_constraints(constraints: Iterable[Constraint]) -> list[common_pb2.Constraint]:
+def encode_constraints(constraints: Iterable[Constraint], field: str = "constraints") -> list[common_pb2.Constraint]:
     """Converts the constraints of a task or a demand."""
-    return [
-        common_pb2.Constraint(attribute=each.attribute, values=texts(each.values), negated=each.excluded)
-        for each in constraints
-    ]
+    try:
+        return [
+            common_pb2.Constraint(attribute=each.attribute, values=texts(each.values), negated=each.excluded)
+            for each in constraints
+        ]
+    except (AttributeError, TypeError):
+        hint = 'pass a list such as [reeve_scheduler.Constraint("rack", ["rack-1"])]'
+        raise ReeveError("invalid", f"invalid constraints {constraints!r}", field, hint) from None
 
 
 def encode_image(image: FilePath, _: str) -> str:
@@ -513,8 +520,8 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "outputs": ("outputs", lambda paths, _: texts(paths)),
     "checkpoint": ("checkpoint", _checkpoint),
     "labels": ("labels", _same),
-    "constraints": ("constraints", lambda constraints, _: encode_constraints(constraints)),
-    "prefer": ("prefer", lambda constraints, _: encode_constraints(constraints)),
+    "constraints": ("constraints", encode_constraints),
+    "prefer": ("prefer", encode_constraints),
     "placement": ("placement", lambda word, field: encode_word(common_pb2.PlacementRule, word, field)),
     "exclusive": ("exclusive", _same),
     "apart": ("apart", _same),
@@ -557,7 +564,11 @@ def _encode_settings(settings: Mapping[str, Any]) -> job_pb2.TaskSpec:
     for key, value in settings.items():
         if key in _FIELDS:
             field, convert = _FIELDS[key]
-            fields[field] = convert(value, key)
+            try:
+                fields[field] = convert(value, key)
+            except AttributeError as error:
+                hint = "see its type with `help(Settings)`"
+                raise ReeveError("invalid", f"{key} can't be a {type(value).__name__}", key, hint) from error
         else:
             check_name(key, Settings.__annotations__, "task")
     return job_pb2.TaskSpec(**fields)

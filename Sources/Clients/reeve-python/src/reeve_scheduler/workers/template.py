@@ -122,6 +122,9 @@ def checked(settings: WorkerSettings) -> dict[str, Any]:
     """Returns the settings that aren't `None`. Raises `TypeError` for an unknown one."""
     for key in settings:
         spec.check_name(key, WorkerSettings.__annotations__, "worker")
+    # Demands are sent later, by another thread.
+    spec.encode_constraints(settings.get("constraints") or ())
+    spec.encode_constraints(settings.get("prefer") or (), "prefer")
     return spec.given(settings)
 
 
