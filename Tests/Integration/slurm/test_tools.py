@@ -80,6 +80,11 @@ def test_reportseff_shows_states_and_efficiencies(site):
         assert float(rows[0][4]) > 0, f"no share of the memory: {output}"
 
 
+def test_more_gpus_than_a_node_has_need_several_nodes(site):
+    assert "use --nodes" in site.run("sbatch", "--gpus=8", "--wrap=true").stderr
+    assert site.run("sbatch", "--test-only", "--gpus=8", "--nodes=2", "--wrap=true").returncode == 0
+
+
 def test_slurm_gpustat_counts_used_and_free_gpus(site):
     assert site.run("sbatch", "--wait", "--gres=gpu:4", "--wrap=false").returncode == 1
     job = submit(site, "--gres=gpu:3", "--mem=100", "--nodelist=node-1", "--wrap=sleep 600")

@@ -62,7 +62,10 @@ extension SlurmError {
       default: "Invalid job specification"
       }
     // Only `reeve submit` has this option.
-    let hint = refusal.hint.split(separator: ";").filter { !$0.contains("--allow-pending") }
+    var hint = refusal.hint.split(separator: ";").filter { !$0.contains("--allow-pending") }
+    if refusal.code == .exceedsLargestNode, refusal.field.contains("gpu") {
+      hint.append(" for the GPUs of several nodes, use --nodes")
+    }
     self.init(submission: reason, after: "\(refusal.message)\n\(hint.joined(separator: ";"))")
   }
 }
