@@ -35,6 +35,7 @@ extension BadInput {
     BadInput(["cancel", "--all"], 2, "unknown option \"--all\"", "reeve ps -o name"),
     BadInput(["agent", "invitation"], 2, "unexpected argument", "--join"),
     BadInput(["login", "127.0.0.1:7070"], 2, "not an address", "reeve token create"),
+    BadInput(submit("--grid", "seed=1", "seed=2"), 2, "\"seed=2\" follows it", "with commas"),
     BadInput(submit("--each-line", "/"), 2, "\"/\" is a directory", "| reeve submit --each-line -"),
     BadInput(submit("--each-line", "a.gz", "/dev/null"), 2, "takes one file", "| reeve submit --each-line -"),
     .job("#!/bin/sh\necho hello\n", 3, "is a script", "`reeve submit job`"),

@@ -151,6 +151,12 @@ def test_quotes_count_only_outside_of_here_documents(api_cluster, code, is_safe)
     assert (ended.returncode == 0, "as code" in ended.stderr) == (is_safe, not is_safe), ended.stderr
 
 
+@pytest.mark.parametrize(("axis", "is_warned"), [("a=0.1,0.2,b=1,2", True), ("a=x=1,y=2", False)])
+def test_two_axes_in_one_option_get_a_warning(api_cluster, axis, is_warned):
+    ended = api_cluster.try_reeve("submit", "--dry-run", f"--grid={axis}", "--", "echo", "%{value.a}")
+    assert ended.returncode == 0 and ("repeat --grid" in ended.stderr) == is_warned, ended.stderr
+
+
 @pytest.mark.parametrize("value", ["10:30", "64-128"])
 def test_an_axis_that_looks_like_a_range_gets_a_warning(api_cluster, value):
     for option in "--dry-run", "--hold":

@@ -57,6 +57,13 @@ extension SubmitOptions {
     let command = ForeignWords.line("submit", path == "-" ? ["COMMAND"] : [path] + arguments)
     let bytes: [UInt8]
     do { bytes = try readFile(path) } catch let error as UsageError {
+      // The shell has split the values, or has expanded braces.
+      if !arrayOptions.grid.isEmpty, arguments.contains("--") {
+        throw UsageError(
+          "--grid takes one word, but \(path.quoted) follows it",
+          hint: "separate the values with commas, such as seed=1,2,3, and repeat --grid for each parameter"
+        )
+      }
       throw UsageError(error.message, hint: "to run a command, use `\(command)`")
     }
     guard Script.isScript(bytes) else {

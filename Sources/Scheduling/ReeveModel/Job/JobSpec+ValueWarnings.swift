@@ -121,6 +121,9 @@ private struct ValueReview {
         {
           return warning(value, "keeps its placeholder as text", hint: "use placeholders only in the command")
         }
+        if isGrid, value.contains("="), !values[0].contains("=") {
+          return warning(value, "looks like another parameter", hint: "repeat --grid for each parameter")
+        }
         if isGrid, value.hasPrefix(" ") {
           return warning(value, "starts with a space", hint: "write no space after a comma")
         }
