@@ -55,8 +55,9 @@ extension JobFileReader {
     var array = TaskArray(entry: UInt32(job.taskTemplates.count), runs: [])
     if let node = fields.array {
       let field = JobFileField(owner: owner, key: .array)
-      guard isText(node) else {
-        throw invalidValue(node, field, #"indices, such as "0-999" or "1-100:7%10""#)
+      // A bare number looks like a count, but would be one index.
+      guard isText(node), document.kind(node) != .number || document.nodes[node].isParameter else {
+        throw invalidValue(node, field, #"indices, such as "0-9" for ten tasks, "7" for one, or "1-100:7%10""#)
       }
       (array.runs, array.parallel) = try placed(node, field) { text throws(Refusal) in
         try TaskArray.parse(text, field: "")

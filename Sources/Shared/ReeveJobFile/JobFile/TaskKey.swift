@@ -173,7 +173,7 @@ extension TaskKey {
         Run one task for each index: 0-999, 1-100:7 or 1,3,10-20. Append %50 to run at most 50 at \
         a time. The index is in REEVE_ARRAY_INDEX, and replaces %{index} in command and env.
         """,
-        "anyOf": [["type": "string", "pattern": "^[0-9]+([-,:0-9]*)(%[0-9]+)?$"], ["type": "number"]],
+        "type": "string", "pattern": "^[0-9]+([-,:0-9]*)(%[0-9]+)?$",
       ]
     case .values:
       [
