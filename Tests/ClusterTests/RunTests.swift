@@ -55,13 +55,14 @@ extension ClusterTests.ParallelTests {
           #"""
           mkdir code; cd code
           printf '#!/bin/sh\r\ntrue\r\n' >direct; printf '#!/usr/bin/env sh\r\ntrue\r\n' >searched
-          echo '#!/no/shell' >foreign; chmod +x *
-          for script in direct searched foreign; do reeve run -- ./$script; done
+          echo '#!/no/shell' >foreign; echo true >bare; chmod +x *
+          for script in direct searched foreign bare; do reeve run -- ./$script; done
           reeve run --upload . -- ./direct
           """#
         )
         #expect(ended.stderr.ranges(of: "has Windows line endings").count == 3, "\(ended)")
         #expect(ended.stderr.ranges(of: "the interpreter in its first line").count == 1, "\(ended)")
+        #expect(ended.stderr.ranges(of: "needs a first line such as #!").count == 1, "\(ended)")
       }
     }
 

@@ -42,7 +42,7 @@ extension TaskView {
   }
 
   /// The next step after a failure. `nil`: none is known.
-  package var failureHint: String? { permissionHint ?? sandboxHint ?? outputHint ?? pipeHint ?? limitHint }
+  package var failureHint: String? { programHint ?? sandboxHint ?? outputHint ?? pipeHint ?? limitHint }
 
   /// Says why Reeve has repeated the task or its readers. `nil`: it hasn't.
   package var rerunNote: String? {
@@ -102,11 +102,15 @@ extension TaskView {
       + "If you expect that, put `set +o pipefail` before the line."
   }
 
-  /// The next step if the node wasn't allowed to execute the program. `nil`: the failure has another reason.
-  private var permissionHint: String? {
+  /// The next step if the node couldn't execute the program's file. `nil`: the failure has another reason.
+  private var programHint: String? {
     guard reason == .couldNotStart, status == 126, let program = details?.command.first,
-      details?.end?.message.hasSuffix("Permission denied.") == true, program.contains("/")
+      let message = details?.end?.message
     else { return nil }
+    if message.hasSuffix("Exec format error.") {
+      return "A script needs a first line such as #!/bin/sh. A binary must be built for the node's processor."
+    }
+    guard message.hasSuffix("Permission denied."), program.contains("/") else { return nil }
     return "Make it executable with `chmod +x \(program.shellWord)`."
   }
 
