@@ -9,6 +9,7 @@ extension BadInput {
     .job(task("memroy: 1GiB"), 3, "tasks[0].memroy", "line 3, column 3", "\"memory\""),
     .job(task("memory: 512"), 3, "tasks[0].memory", "line 3, column 11", "512B is out of range"),
     .job(task("array: 10"), 3, "tasks[0].array", #""0-9" for ten tasks"#),
+    .job(task("directory: ~/"), 3, "tasks[0].directory", #""~/" isn't an absolute path"#),
     .job(task("after: [y]"), 3, "tasks[0].after", #"task "y" not found in this job"#),
     .job(
       "tasks: [{id: a, command: x}, {id: a, command: y}]",

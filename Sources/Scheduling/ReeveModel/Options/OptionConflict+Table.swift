@@ -49,7 +49,20 @@ extension OptionConflict {
   ]
 
   /// Combinations that get a warning. They are valid, because defaults and scripts serve many tasks and clusters.
-  package static let reported: [OptionConflict] = ofFailures + ofPlacement + ofCluster
+  package static let reported: [OptionConflict] = ofFailures + ofPlacement + ofCluster + [unexpandedVariable]
+
+  private static let unexpandedVariable = OptionConflict(
+    "env",
+    hint: "write the whole value, or export the variable in a shell command"
+  ) { task, _ in
+    for variable in task.chosenEnvironment where variable.value.utf8.contains(UInt8(ascii: "$")) {
+      let references = ["HOME", variable.name].flatMap { ["$\($0)", "${\($0)}"] }
+      let parts = variable.value.split { $0 == ":" || $0 == "/" }
+      guard let reference = parts.first(where: { references.contains(String($0)) }) else { continue }
+      return "\(reference) in the variable \(variable.name.quoted) isn't expanded"
+    }
+    return nil
+  }
 
   private static let ofFailures: [OptionConflict] = [
     OptionConflict(

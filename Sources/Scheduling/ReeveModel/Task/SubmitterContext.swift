@@ -30,7 +30,9 @@ package struct SubmitterContext: Hashable, Sendable {
   /// - Returns: an absolute path. `nil`: the sandbox.
   package func directory(of template: TaskTemplate, isSandboxed: Bool? = nil) -> String? {
     if let taskDirectory = template.directory {
-      guard !taskDirectory.isEmpty, !taskDirectory.hasPrefix("/"), let directory else { return taskDirectory }
+      // No shell expands `~` or `$HOME`, so they stay relative, and the validation rejects them.
+      guard let first = taskDirectory.unicodeScalars.first, !"/~$".unicodeScalars.contains(first), let directory
+      else { return taskDirectory }
       if taskDirectory == "." { return directory }
       return directory == "/" ? "/\(taskDirectory)" : "\(directory)/\(taskDirectory)"
     }

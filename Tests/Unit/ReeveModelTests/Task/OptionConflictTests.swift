@@ -50,6 +50,7 @@ import Testing
     "exitCodes": { $0.task.retry.exitCodes = [0] },
     "reasons": { $0.task.retry.reasons = FailureReason.allCases.filter(\.mayBeRetried) },
     "warning": { $0.task.warning = TimeWarning(signal: 10, before: .seconds(5)) },
+    "environment": { $0.task.environment = [TaskTemplate.Variable(name: "PATH", value: "/opt/bin:$PATH")] },
     "secrets": { $0.task.secrets = ["KEY"] },
     "inputs": { $0.task.inputs = ["job:file"] },
     "outputs": { $0.task.outputs = ["file"] },
@@ -74,7 +75,7 @@ import Testing
     let values: [Any] = [TaskTemplate(), RetryRule(), PlacementRequest(), OptionContext()]
     let fields = Set(values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) })
     let unrelated = [
-      "command", "environment", "inheritedEnvironment", "umask", "directory", "labels", "retry",
+      "command", "inheritedEnvironment", "umask", "directory", "labels", "retry",
       "placement",
       "policyName", "submitted",
     ]
