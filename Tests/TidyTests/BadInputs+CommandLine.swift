@@ -204,6 +204,7 @@ extension BadInput {
     BadInput(submit("--open", "--job", "x"), 2, "--open and --job can't"),
     BadInput(submit("--job", "x/y"), 2, "--job", "not the task \"x/y\""),
     BadInput(submit("--job", "@team=imaging"), 2, "expected a job", "nightly"),
+    BadInput(submit("--after", "a,b"), 2, "\"a,b\"", "repeat --after"),
     BadInput(submit("--after", "x:sometimes"), 2, "--after", "\"x:sometimes\"", ":failed", ":each"),
     BadInput(submit("--after", "x:each:failed"), 2, "--after", "\"x:each:failed\""),
     BadInput(["submit", "--open", "--cpus", "2"], 2, "--cpus needs a command"),

@@ -17,6 +17,13 @@ extension TaskOptions {
 
   /// Parses a dependency, such as `nightly`, `nightly/join`, `nightly.17` or `nightly:failed`.
   static func outerDependency(_ text: String) throws -> ExternalDependency {
+    // Only the name of a task can have a comma.
+    guard !text.prefix(while: { $0 != "/" }).contains(",") else {
+      throw UsageError(
+        "invalid dependency \(text.quoted) for --after",
+        hint: "repeat --after for each job or task"
+      )
+    }
     let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let kind = parts.count < 2 ? DependencyKind() : DependencyKind(words: parts[1])
     guard let kind, !parts[0].isEmpty else {
