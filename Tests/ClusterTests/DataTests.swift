@@ -73,7 +73,9 @@ extension ClusterTests.ParallelTests {
         let unwritten = try await cluster.reeve("run", "--output", "result", "--", "true")
         #expect(unwritten.status == 125 && unwritten.stderr.contains("data-missing"), "\(unwritten)")
         #expect(unwritten.stderr.contains("use --stdout"), "\(unwritten)")
-        let misplaced = try await cluster.shell("reeve submit --output r --directory . --wait -- touch r 2>&1")
+        let misplaced = try await cluster.shell(
+          "reeve submit --output r --directory . --wait -- touch r 2>&1"
+        )
         #expect(misplaced.stdout.contains("$REEVE_SANDBOX"), "\(misplaced)")
         let directory = try await cluster.reeve("run", "--output", "d", "--", "mkdir", "d")
         #expect(directory.stderr.contains("declare a pattern"), "\(directory)")

@@ -142,7 +142,8 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
           .invalid,
           field: field,
           "path \(path.quoted) doesn't name a file inside its directory",
-          hint: path.hasSuffix("/") ? "for the files of a directory, use a pattern such as 'results/*'" : validForm
+          hint: path.hasSuffix("/")
+            ? "for the files of a directory, use a pattern such as 'results/*'" : validForm
         )
       }
       if part.count > partBytes {

@@ -31,7 +31,8 @@ package struct SubmitterContext: Hashable, Sendable {
   package func directory(of template: TaskTemplate, isSandboxed: Bool? = nil) -> String? {
     if let taskDirectory = template.directory {
       // No shell expands `~` or `$HOME`, so they stay relative, and the validation rejects them.
-      guard let first = taskDirectory.unicodeScalars.first, !"/~$".unicodeScalars.contains(first), let directory
+      guard let first = taskDirectory.unicodeScalars.first, !"/~$".unicodeScalars.contains(first),
+        let directory
       else { return taskDirectory }
       if taskDirectory == "." { return directory }
       return directory == "/" ? "/\(taskDirectory)" : "\(directory)/\(taskDirectory)"

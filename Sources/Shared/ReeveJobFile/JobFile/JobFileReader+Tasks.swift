@@ -57,7 +57,11 @@ extension JobFileReader {
       let field = JobFileField(owner: owner, key: .array)
       // A bare number looks like a count, but would be one index.
       guard isText(node), document.kind(node) != .number || document.nodes[node].isParameter else {
-        throw invalidValue(node, field, #"indices, such as "0-9" for ten tasks, "7" for one, or "1-100:7%10""#)
+        throw invalidValue(
+          node,
+          field,
+          #"indices, such as "0-9" for ten tasks, "7" for one, or "1-100:7%10""#
+        )
       }
       (array.runs, array.parallel) = try placed(node, field) { text throws(Refusal) in
         try TaskArray.parse(text, field: "")

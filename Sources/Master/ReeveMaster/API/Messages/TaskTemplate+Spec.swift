@@ -127,7 +127,9 @@ extension TaskTemplate {
     if spec.hasStdoutPath { outputFiles.stdout = spec.stdoutPath }
     if spec.hasStderrPath { outputFiles.stderr = spec.stderrPath }
     if spec.hasAppendOutput { outputFiles.appends = spec.appendOutput }
-    if !spec.inputs.isEmpty { inputs = spec.inputs.map(DeclaredPath.file) + inputs.filter { DataName.isUpload($0) } }
+    if !spec.inputs.isEmpty {
+      inputs = spec.inputs.map(DeclaredPath.file) + inputs.filter { DataName.isUpload($0) }
+    }
     if !spec.uploads.isEmpty { add(uploads: try DataName.uploads(spec.uploads, field: "uploads")) }
     if !spec.outputs.isEmpty { outputs = spec.outputs.map(DeclaredPath.file) }
   }
