@@ -102,6 +102,17 @@ class InterruptionTests(unittest.TestCase):
         self.submit(**task)
         return agent
 
+    def test_a_task_moves_on_during_its_epilog(self):
+        epilog = self.directory / "epilog"
+        epilog.write_text('#!/bin/sh\nuntil [ -e "$0.go" ]; do sleep 0.1; done\ntouch "$0.done"\n')
+        epilog.chmod(0o755)
+        agent = self.start_task("--epilog", epilog, "--shutdown-grace", "10m")
+        agent.terminate()
+        self.expect_continuation("warned")
+        (self.directory / "epilog.go").touch()
+        agent.wait(PATIENCE_SECONDS)
+        self.assertTrue((self.directory / "epilog.done").exists())
+
     def follow_notice(self, cloud):
         service = self.service(cloud)
         service.fault = (200, "<html>a proxy's page</html>")

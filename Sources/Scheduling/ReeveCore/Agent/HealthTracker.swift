@@ -14,7 +14,7 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
   case supervisor
   /// The master has recorded the last power cut.
   case powerCut
-  /// The attempts that ended under an earlier agent have had their epilog.
+  /// The attempts that ended under an earlier agent, or in an interruption, have had their epilog.
   case earlierEpilogs
   /// The node is in no maintenance window, and its probe has run since the last one.
   case maintenance

@@ -45,6 +45,22 @@ import Testing
     #expect(story.reported.health?.interruption == .handedOver && story.core.nextDeadline == nil)
   }
 
+  @Test(arguments: [true, false])
+  mutating func `a result doesn't wait for its epilog, but the agent's exit does`(endsFirst: Bool) {
+    run()
+    story.core.useHooks(unfinished: [1: ""], ended: [], failure: nil)
+    let end = AgentEvent.ended(AttemptID(1).end(on: 7, .interrupted))
+    story.at(10_000, endsFirst ? end : notice(120))
+    story.at(11_000, endsFirst ? notice(120) : end)
+    #expect(story.reported.ends.map { $0.detail?.awaitsEpilog == true } == [false])
+    #expect(!actions.contains(.handOver))
+    story.at(12_000, .interruptionWithdrawn)
+    #expect(story.reported.health?.problem == "waiting for the epilog of earlier tasks")
+    story.at(13_000, notice(120))
+    story.at(14_000, .hookEnded(1, .passed))
+    #expect(actions == [.handOver] && story.reported.ends.isEmpty)
+  }
+
   @Test mutating func `a checkpoint and the grace period end before a window, and a check follows it`() {
     run(checkpoint: rule(warnedBefore: 3))
     var commands = NodeCommands()

@@ -17,7 +17,7 @@ extension AgentCore {
     if let failure { table.failures = [(HookFailure(.epilog), failure)] }
     hooks = table
     reportHookFailure()
-    checked(.earlierEpilogs, table.orphans.isEmpty ? nil : "waiting for the epilog of earlier tasks")
+    checkOrphans()
   }
 
   mutating func hookEnded(_ attempt: AttemptID, _ outcome: HookOutcome, at now: Now) {
@@ -39,20 +39,31 @@ extension AgentCore {
     {
       outbox.refuse(TaskAttempt(attempt: attempt, task: task))
     }
-    if hooks?.orphans.isEmpty == true { checked(.earlierEpilogs, nil) }
+    checkOrphans()
     startWaiting(at: now)
   }
 
   /// Starts the epilog of an attempt that has ended.
   /// - Returns: whether the result waits for it. That of an orphan can't, because a registration must have it.
+  ///   Nor can that of an interrupted node, because the master must know its files before the machine ends.
   mutating func awaitsEpilog(_ end: TaskEnd, at now: Instant) -> Bool {
     guard let phase = hooks?[end.attempt] else { return false }
+    let isWaiting = attempts[end.attempt] != nil && record.interruption == nil
     if case .prepared = phase {
       hooks?.beginEpilog(of: end, at: now)
-      if attempts[end.attempt] != nil { outbox.announce(end, at: now) }
+      if isWaiting { outbox.announce(end, at: now) }
     }
     attempts.retire(end.attempt)
-    return attempts[end.attempt] != nil
+    if record.interruption != nil {
+      hooks?.orphans.insert(end.attempt)
+      checkOrphans()
+    }
+    return isWaiting
+  }
+
+  private mutating func checkOrphans() {
+    let hasOrphans = hooks?.orphans.isEmpty == false
+    checked(.earlierEpilogs, hasOrphans ? "waiting for the epilog of earlier tasks" : nil)
   }
 
   /// Returns a launch that has its resources to the rack, now or after its epilog.

@@ -42,8 +42,9 @@ struct HookTable: Sendable {
   private var runningByUser: [String: Int] = [:]
   /// Withdrawn launches that the rack has taken back already. A refusal could hit their next launch.
   var takenBack: Set<AttemptID> = []
-  /// Attempts that ended under an earlier agent. Their resources are unknown, so the whole node waits for them.
-  private(set) var orphans: Set<AttemptID> = []
+  /// Attempts that ended under an earlier agent, or in an interruption. Their resources are unknown, so the whole
+  /// node waits for them.
+  var orphans: Set<AttemptID> = []
   var waits = SlowWaits()
   /// The failures that the master hasn't answered, oldest first. Each user has at most one.
   var failures: [(cause: HookFailure, problem: String)] = []

@@ -13,6 +13,7 @@ extension AgentCore {
     }
     record.interruption = schedule
     healthChanged()
+    for end in hooks?.ends ?? [] where attempts[end.attempt] != nil { recordEnd(end, at: now) }
     for attempt in attempts.names {
       guard let row = attempts[attempt] else { continue }
       // An attempt that hasn't started has no progress to lose.
@@ -50,7 +51,8 @@ extension AgentCore {
       let stop = schedule.stopBy(grace: attempts[attempt]?.grace ?? .zero)
       checkpoints.limitStopDelay(attempt, saveBy: schedule.saveBy, endBy: stop)
     }
-    if attempts.count == 0 {
+    // After the hand-over, the agent may exit, which would cut an epilog short.
+    if attempts.count == 0, hooks?.orphans.isEmpty != false {
       schedule.step = .handingOver
       effects.append(.handOver)
     } else if schedule.step == .draining, schedule.killAt <= now {
