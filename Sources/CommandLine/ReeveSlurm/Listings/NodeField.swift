@@ -15,7 +15,7 @@ struct PartitionNodes: Sendable {
     async let pools = client.call { try await $0.cluster.listPools(.init(), options: $0.options).pools }
     let nodes = if let known { known } else { try await client.nodes() }
     func names(_ attributes: [String: String]) -> [String] {
-      attributes["partition", default: ""].split(separator: ",").map(String.init)
+      attributes[AttributeConstraint.partitionAttribute, default: ""].split(separator: ",").map(String.init)
     }
     var members: [String: [Reeve_Api_V1_Node]] = [:]
     for name in try await pools.filter({ !$0.removed }).flatMap({ names($0.spec.attributes) }) {

@@ -40,11 +40,11 @@ package struct ClusterInventory: Sendable {
 
   /// Whether enough nodes, or enough machines of one pool, would suit the task if they were empty.
   func canHold(_ template: TaskTemplate, in partitionList: String?) -> Bool {
-    let lists = (nodes.map(\.attributes) + pools.map(\.attributes)).compactMap { $0["partition"] }
+    let lists = (nodes.map(\.attributes) + pools.map(\.attributes)).compactMap { $0[AttributeConstraint.partitionAttribute] }
     let names = [partitionList ?? SlurmVariable.defaultPartition].splitAtCommas
     var task = template
     if Set(lists.splitAtCommas).isSuperset(of: names) {
-      task.constraints.append(AttributeConstraint("partition", in: names))
+      task.constraints.append(AttributeConstraint(AttributeConstraint.partitionAttribute, in: names))
     }
     let groups = Dictionary(grouping: nodes.filter { $0.state != .lost && $0.suits(task) }) {
       task.sameRack ? $0.rack : ""

@@ -1,5 +1,8 @@
 /// A condition on an attribute of a node, written `gpu=a100`, `zone=a,b` or `zone!=c`.
 package struct AttributeConstraint: Hashable, Comparable, Sendable {
+  /// The attribute with the partitions of a node.
+  package static let partitionAttribute = "partition"
+
   package let attribute: String
   /// Sorted, without repeats.
   package let values: [String]

@@ -11,7 +11,6 @@ extension TaskTemplate {
 
 // The parts of a request that depend on the nodes and pools.
 extension Cluster {
-  private static let partitionAttribute = "partition"
 
   /// Gives scripts for Slurm the nodes of their partition, and exclusive tasks the GPUs of their node.
   /// - Returns: Warnings for the user.
@@ -68,13 +67,13 @@ extension Cluster {
     let known = partitionNames
     let unknown = names.filter { !known.contains($0) }
     guard let first = unknown.first(where: { $0 != SlurmVariable.defaultPartition }) else {
-      return AttributeConstraint(Self.partitionAttribute, in: unknown.isEmpty ? names : [])
+      return AttributeConstraint(AttributeConstraint.partitionAttribute, in: unknown.isEmpty ? names : [])
     }
     try checkNodesAreKnown(field: "partition")
-    guard !known.isEmpty else { return AttributeConstraint(Self.partitionAttribute, in: []) }
+    guard !known.isEmpty else { return AttributeConstraint(AttributeConstraint.partitionAttribute, in: []) }
     var nodes = NodeFeasibility(of: self)
     guard nodes.haveAllReported || state.registry.nodes.isEmpty else {
-      return AttributeConstraint(Self.partitionAttribute, in: names)
+      return AttributeConstraint(AttributeConstraint.partitionAttribute, in: names)
     }
     let choices = known.union([SlurmVariable.defaultPartition]).sorted().joined(separator: ", ")
     throw Refusal(
@@ -95,7 +94,7 @@ extension Cluster {
   private var partitionNames: Set<String> {
     var names: Set<String> = []
     func add(_ attributes: [TaskTemplate.Variable]) {
-      for attribute in attributes where attribute.name == Self.partitionAttribute {
+      for attribute in attributes where attribute.name == AttributeConstraint.partitionAttribute {
         names.insert(attribute.value)
       }
     }
