@@ -11,7 +11,7 @@ package struct OverviewSheet: Sendable {
     // Each node measures its whole machine, so nodes on one machine count once.
     var hosts: Set<String> = []
     let measured = nodes.filter { $0.state == .up && $0.hasUsage }
-    usages = measured.filter { hosts.insert($0.attributes["host"] ?? $0.name).inserted }.map(\.usage)
+    usages = measured.filter { hosts.insert($0.host).inserted }.map(\.usage)
   }
 
   /// Empty: no node has measured its load.

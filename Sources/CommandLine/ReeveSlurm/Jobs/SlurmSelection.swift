@@ -1,4 +1,3 @@
-import ReeveOutput
 import Glibc
 import ReeveAPI
 import ReeveClient

@@ -1,9 +1,8 @@
 import ReeveAPI
+import ReeveOutput
 
 // The variables of a job name its nodes by their machines, so that programs can reach them.
 extension Reeve_Api_V1_Node {
-  /// The name of the machine.
-  var host: String { attributes["host"] ?? name }
   var addressHost: String { address.split(separator: ":").dropLast().joined(separator: ":") }
 
   /// Whether a name or an address means the node's machine.

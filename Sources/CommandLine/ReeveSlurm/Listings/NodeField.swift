@@ -3,6 +3,7 @@ import ReeveAPI
 import ReeveClient
 import ReeveJobFile
 import ReeveModel
+import ReeveOutput
 import SwiftProtobuf
 
 /// Nodes of one partition that share a line.

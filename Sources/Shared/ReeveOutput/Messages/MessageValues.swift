@@ -69,3 +69,8 @@ extension Dictionary where Key == String {
   /// Maps have no order, but the output must have one.
   var sortedByKey: [(key: String, value: Value)] { isEmpty ? [] : sorted { $0.key < $1.key } }
 }
+
+extension Reeve_Api_V1_Node {
+  /// The name of the machine.
+  package var host: String { attributes["host"] ?? name }
+}
