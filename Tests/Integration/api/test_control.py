@@ -148,6 +148,36 @@ def test_a_paused_task_ends_at_its_time_limit(cluster):
     assert lines(cluster, "paused", 2)[1:] == ["task TERM"]
 
 
+def test_scontrol_changes_the_number_of_parallel_tasks(cluster):
+    job = sbatch(cluster, "sleep 600", "--array=1-6%1", "--mem=10M", "--hold")
+    cluster.reeve("resize", job, "--cpus=0.1")
+
+    def throttle(count):
+        cluster.output("bin/scontrol", "update", f"JobId={job}", f"ArrayTaskThrottle={count}")
+
+    def await_tasks(running, limited):
+        def is_reached():
+            reasons = cluster.output("bin/squeue", "-hrj", job, "-o%t %r")
+            return [reasons.count("R "), reasons.count("JobArrayTaskLimit")] == [running, limited]
+
+        wait_for(f"{running} running and {limited} limited tasks", is_reached)
+
+    cluster.output("bin/scontrol", "release", job)
+    await_tasks(1, 5)
+    throttle(3)
+    await_tasks(3, 3)
+    throttle(1)
+    cluster.output("bin/scancel", f"{job}_1", f"{job}_2")
+    await_tasks(1, 3)
+    assert "ArrayTaskThrottle=1" in cluster.output("bin/scontrol", "show", "job", job)
+    throttle(0)
+    await_tasks(4, 0)
+    throttle(4)
+    cluster.output("bin/scontrol", "requeue", f"{job}_1")
+    await_tasks(4, 1)
+    cluster.output("bin/scancel", job)
+
+
 @pytest.mark.parametrize("verb", ["suspend", "resume"])
 def test_scontrol_suspends_no_job(cluster, verb):
     ended = cluster.run("bin/scontrol", verb, "1")

@@ -194,7 +194,9 @@ extension RandomValues {
       ExternalDependency(entry: 0, job: JobID("7"), task: word(), DependencyKind(.ended))
     ]
     let target = ExternalTarget(job: JobNumber(u32()), first: u32(), count: u32())
-    return JobAmendment(JobNumber(u32()), to: spec, targets: [target])
+    var amendment = JobAmendment(JobNumber(u32()), to: spec, targets: [target])
+    amendment.parallel = spec.isSingleton ? target.count : nil
+    return amendment
   }
 
   mutating func repeats() -> [NumberedTask<RepeatRecord>] {

@@ -776,6 +776,16 @@ public nonisolated struct Reeve_Api_V1_TaskSettings: Sendable {
   /// Clears the value of `dependencies`. Subsequent reads from it will return its default value.
   public mutating func clearDependencies() {self._dependencies = nil}
 
+  /// Only for a whole job with one array: see `ArraySpec.max_parallel`. Tasks that have started continue.
+  public var maxParallel: Int32 {
+    get {_maxParallel ?? 0}
+    set {_maxParallel = newValue}
+  }
+  /// Returns true if `maxParallel` has been explicitly set.
+  public var hasMaxParallel: Bool {self._maxParallel != nil}
+  /// Clears the value of `maxParallel`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxParallel() {self._maxParallel = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -788,6 +798,7 @@ public nonisolated struct Reeve_Api_V1_TaskSettings: Sendable {
   fileprivate var _beginTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _excludedNodes: Reeve_Api_V1_NodeNames? = nil
   fileprivate var _dependencies: Reeve_Api_V1_JobDependencies? = nil
+  fileprivate var _maxParallel: Int32? = nil
 }
 
 /// A list of nodes, which can be empty.
@@ -2189,7 +2200,7 @@ nonisolated extension Reeve_Api_V1_UpdateTasksRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_TaskSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSettings"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}comment\0\u{1}account\0\u{1}qos\0\u{1}partition\0\u{3}begin_time\0\u{3}excluded_nodes\0\u{1}dependencies\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}comment\0\u{1}account\0\u{1}qos\0\u{1}partition\0\u{3}begin_time\0\u{3}excluded_nodes\0\u{1}dependencies\0\u{3}max_parallel\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2205,6 +2216,7 @@ nonisolated extension Reeve_Api_V1_TaskSettings: SwiftProtobuf.Message, SwiftPro
       case 6: try { try decoder.decodeSingularMessageField(value: &self._beginTime) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._excludedNodes) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._dependencies) }()
+      case 9: try { try decoder.decodeSingularInt32Field(value: &self._maxParallel) }()
       default: break
       }
     }
@@ -2239,6 +2251,9 @@ nonisolated extension Reeve_Api_V1_TaskSettings: SwiftProtobuf.Message, SwiftPro
     try { if let v = self._dependencies {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    try { if let v = self._maxParallel {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2251,6 +2266,7 @@ nonisolated extension Reeve_Api_V1_TaskSettings: SwiftProtobuf.Message, SwiftPro
     if lhs._beginTime != rhs._beginTime {return false}
     if lhs._excludedNodes != rhs._excludedNodes {return false}
     if lhs._dependencies != rhs._dependencies {return false}
+    if lhs._maxParallel != rhs._maxParallel {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

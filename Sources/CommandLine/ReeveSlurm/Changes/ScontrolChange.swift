@@ -100,13 +100,13 @@ enum ScontrolChange: Hashable, Sendable {
       throw SlurmError(
         verbatim: "Update of this parameter is not supported: \(word)\n"
           + "Reeve supports: JobId, JobName, Comment, Account, QOS, Partition, StartTime, Dependency, ExcNodeList, "
-          + "TimeLimit, MinMemoryNode, Nice, Priority\nRequest aborted"
+          + "ArrayTaskThrottle, TimeLimit, MinMemoryNode, Nice, Priority\nRequest aborted"
       )
     }
     return .resize(change)
   }
 
-  private static func number(_ value: String, in word: String) throws -> Int32 {
+  static func number(_ value: String, in word: String) throws -> Int32 {
     guard let number = Int32(value), number > .min else { throw SlurmError("\(word) needs a whole number") }
     return number
   }

@@ -22,6 +22,7 @@ extension Reeve_Api_V1_TaskSettings {
     case "starttime", "eligibletime":
       let time = try SlurmArgument(.begin, spelling: "StartTime", value: value).begin()
       beginTime.seconds = time.microseconds / 1_000_000
+    case "arraytaskthrottle": maxParallel = try ScontrolChange.number(value, in: "ArrayTaskThrottle=\(value)")
     case "excnodelist": excludedNodes.names = try await Self.nodes(in: value, on: cluster)
     case "dependency":
       let list = try SlurmArgument(.dependency, spelling: "Dependency", value: value == "0" ? "" : value)

@@ -7,6 +7,8 @@ package struct JobAmendment: Hashable, Sendable {
   package let dependencies: [ExternalDependency]
   /// One for each dependency.
   package let targets: [ExternalTarget]
+  /// The number of active tasks that the job's only array may have. `nil`: unchanged.
+  package var parallel: UInt32?
 
   /// Takes the values from `spec`.
   package init(_ job: JobNumber, to spec: JobSpec, targets: [ExternalTarget]) {
@@ -23,5 +25,6 @@ package struct JobAmendment: Hashable, Sendable {
     spec.notes.comment = comment
     spec.isSingleton = isSingleton
     spec.externalDependencies = dependencies
+    if let parallel, spec.arrays.count == 1 { spec.arrays[0].parallel = parallel }
   }
 }

@@ -5,7 +5,7 @@ extension JobSpec {
   }
 
   /// Rejects a job whose parts multiply to far more work than its size suggests.
-  func validateWork() throws(Refusal) {
+  package func validateWork() throws(Refusal) {
     var budget = workBudget
     // Templates share these variables in a message.
     for template in templates where !budget.spend(steps: 4 * template.inheritedEnvironment.count) {

@@ -11,6 +11,8 @@ package struct SettingsChange: Hashable, Sendable {
   /// They replace all dependencies on other jobs, together with `isSingleton`.
   package var dependencies: [ExternalDependency]?
   package var isSingleton = false
+  /// The number of active tasks that an array may have. 0: no limit.
+  package var parallel: UInt32?
 
   package init() {}
 

@@ -8,6 +8,7 @@ extension Reeve_V1_JobAmended {
     job = amendment.job.rawValue
     spec = Reeve_V1_JobSpec(head: settings)
     outerTargets = amendment.targets.map { Reeve_V1_OuterTarget($0) }
+    if let limit = amendment.parallel { parallel = limit }
   }
 }
 
@@ -22,5 +23,6 @@ extension JobAmendment {
       to: settings,
       targets: try wire.outerTargets.map(ExternalTarget.init(wire:))
     )
+    if wire.hasParallel { parallel = wire.parallel }
   }
 }

@@ -1444,11 +1444,22 @@ package nonisolated struct Reeve_V1_JobAmended: Sendable {
 
   package var outerTargets: [Reeve_V1_OuterTarget] = []
 
+  /// of the job's only array
+  package var parallel: UInt32 {
+    get {_parallel ?? 0}
+    set {_parallel = newValue}
+  }
+  /// Returns true if `parallel` has been explicitly set.
+  package var hasParallel: Bool {self._parallel != nil}
+  /// Clears the value of `parallel`. Subsequent reads from it will return its default value.
+  package mutating func clearParallel() {self._parallel = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _spec: Reeve_V1_JobSpec? = nil
+  fileprivate var _parallel: UInt32? = nil
 }
 
 package nonisolated struct Reeve_V1_PrioritySet: Sendable {
@@ -4614,7 +4625,7 @@ nonisolated extension Reeve_V1_CalledOff: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_JobAmended: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobAmended"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}spec\0\u{3}outer_targets\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}spec\0\u{3}outer_targets\0\u{1}parallel\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4625,6 +4636,7 @@ nonisolated extension Reeve_V1_JobAmended: SwiftProtobuf.Message, SwiftProtobuf.
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.outerTargets) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self._parallel) }()
       default: break
       }
     }
@@ -4644,6 +4656,9 @@ nonisolated extension Reeve_V1_JobAmended: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.outerTargets.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.outerTargets, fieldNumber: 3)
     }
+    try { if let v = self._parallel {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4651,6 +4666,7 @@ nonisolated extension Reeve_V1_JobAmended: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.job != rhs.job {return false}
     if lhs._spec != rhs._spec {return false}
     if lhs.outerTargets != rhs.outerTargets {return false}
+    if lhs._parallel != rhs._parallel {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

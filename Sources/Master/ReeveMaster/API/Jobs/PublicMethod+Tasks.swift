@@ -149,6 +149,10 @@ extension SettingsChange {
     if settings.hasPartition { partition = settings.partition }
     if settings.hasBeginTime { beginTime = try WallTime(settings.beginTime, field: "begin_time") }
     if settings.hasExcludedNodes { excludedNodes = settings.excludedNodes.names }
+    if settings.hasMaxParallel {
+      let limits = 0...Int32(Limits.arrayIndex)
+      parallel = UInt32(try Refusal.check(settings.maxParallel, in: limits, field: "max_parallel"))
+    }
     if settings.hasDependencies {
       dependencies = try settings.dependencies.dependencies.map { message throws(Refusal) in
         guard !message.jobID.isEmpty else { throw .missing("dependencies.job_id") }

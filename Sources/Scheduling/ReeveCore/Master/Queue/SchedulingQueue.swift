@@ -45,6 +45,14 @@ extension SchedulingQueue {
     }
   }
 
+  /// Counts only the attempts of a job's only array towards its limit, after that has changed.
+  mutating func recountArray(of job: JobNumber, in state: ClusterState) {
+    throttle.forget(ArrayThrottle.ArrayKey(job: job, array: 0))
+    for (task, attempt) in state.active where attempt.job == job {
+      if let key = state.arrayKey(of: task, job) { throttle.countTask(task, of: key) }
+    }
+  }
+
   /// Delays the retry of a failed task. The time since the failure counts towards the delay.
   mutating func backOff(_ task: TaskNumber, _ retryState: RetryState, in state: ClusterState, at now: Now) {
     let job = state.jobs.job(of: task)

@@ -11,7 +11,6 @@ extension TaskTemplate {
 
 // The parts of a request that depend on the nodes and pools.
 extension Cluster {
-
   /// Gives scripts for Slurm the nodes of their partition, and exclusive tasks the GPUs of their node.
   /// - Returns: Warnings for the user.
   func complete(_ spec: inout JobSpec) throws(Refusal) -> [Refusal] {

@@ -33,6 +33,12 @@ extension MasterCore {
     commit(.jobAmended(amendment), into: &effects)
     markJobChanged(amendment.job)
     markChanged(dequeueBlocked(among: queued))
+    if amendment.parallel != nil {
+      let waiting = runs([state.jobs[amendment.job].tasks]) { state, _ in state == .queued }
+      dequeue(waiting)
+      queue.recountArray(of: amendment.job, in: cluster.state)
+      queue.pending += waiting
+    }
     endUnmeetable(in: amendment.job, at: now.wall, into: &effects)
   }
 }

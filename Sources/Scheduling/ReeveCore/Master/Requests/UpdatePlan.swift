@@ -60,11 +60,17 @@ struct UpdatePlan {
     if update.dependencies != nil, !isWholeJob {
       throw Self.conflict("dependencies", "the tasks of an array share their dependencies")
     }
+    let isArray = state.jobs[job].spec.arrays.count == 1 && state.jobs[job].framework == .batch
+    if update.parallel != nil, !isWholeJob || !isArray {
+      throw Self.conflict("max_parallel", "only a whole job with one array has a limit for parallel tasks")
+    }
     addedBytes = update.variables.reduce(0) { $0 + $1.value.utf8.count }
-    guard isWholeJob, renames || update.dependencies != nil else { return }
+    guard isWholeJob, renames || update.dependencies != nil || update.parallel != nil else { return }
     amendment = try state.amendment(of: job, by: update)
+    amendment?.parallel = update.parallel
     var spec = state.jobs[job].spec
     amendment?.apply(to: &spec)
+    if update.parallel != nil { try spec.validateWork() }
     addedBytes += max(0, spec.storedBytes - state.jobs[job].spec.storedBytes)
   }
 

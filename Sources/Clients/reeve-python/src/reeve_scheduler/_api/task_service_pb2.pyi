@@ -358,12 +358,13 @@ class TaskSelector(_message.Message):
     def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., label: _Optional[str] = ..., user: _Optional[str] = ...) -> None: ...
 
 class TaskSettings(_message.Message):
-    __slots__ = ["account", "begin_time", "comment", "dependencies", "excluded_nodes", "name", "partition", "qos"]
+    __slots__ = ["account", "begin_time", "comment", "dependencies", "excluded_nodes", "max_parallel", "name", "partition", "qos"]
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     BEGIN_TIME_FIELD_NUMBER: _ClassVar[int]
     COMMENT_FIELD_NUMBER: _ClassVar[int]
     DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
     EXCLUDED_NODES_FIELD_NUMBER: _ClassVar[int]
+    MAX_PARALLEL_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     QOS_FIELD_NUMBER: _ClassVar[int]
@@ -372,10 +373,11 @@ class TaskSettings(_message.Message):
     comment: str
     dependencies: JobDependencies
     excluded_nodes: NodeNames
+    max_parallel: int
     name: str
     partition: str
     qos: str
-    def __init__(self, name: _Optional[str] = ..., comment: _Optional[str] = ..., account: _Optional[str] = ..., qos: _Optional[str] = ..., partition: _Optional[str] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., excluded_nodes: _Optional[_Union[NodeNames, _Mapping]] = ..., dependencies: _Optional[_Union[JobDependencies, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., comment: _Optional[str] = ..., account: _Optional[str] = ..., qos: _Optional[str] = ..., partition: _Optional[str] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., excluded_nodes: _Optional[_Union[NodeNames, _Mapping]] = ..., dependencies: _Optional[_Union[JobDependencies, _Mapping]] = ..., max_parallel: _Optional[int] = ...) -> None: ...
 
 class UpdateTasksRequest(_message.Message):
     __slots__ = ["priority", "selectors", "settings"]
