@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "kubernetes_status.h"
 
 #include <signal.h>

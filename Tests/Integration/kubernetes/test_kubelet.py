@@ -120,6 +120,17 @@ class TaskTests(unittest.TestCase):
             try_reeve("wait", job)
             self.assertEqual((try_reeve("logs", job).stdout, task_of(job)["exitCode"]), ("ready\nsaved\n", 143), job)
 
+    def test_a_filter_passes_on_the_last_lines(self):
+        # The daemon keeps the filter's input open. The filter's child doesn't read from a pipe.
+        script = "exec > >(cat >/tmp/lines; (sleep 1 </dev/null; :); cat /tmp/lines); sleep 1000 & echo last; exit 3"
+        ended = try_reeve("run", *POD, "--", "sh", "-c", script)
+        self.assertEqual((ended.returncode, ended.stdout), (3, "last\n"), ended.stderr)
+        script = "exec > >(cat); trap 'sleep 1; echo saved; exit' TERM; echo ready; sleep 1000 & wait"
+        submit_until_it_prints("filtered", *POD, "--grace", "100s", "--", "sh", "-c", script)
+        try_reeve("cancel", "filtered")
+        try_reeve("wait", "filtered")
+        self.assertEqual(try_reeve("logs", "filtered").stdout, "ready\nsaved\n")
+
     def test_files_count_towards_the_disk_limit(self):
         script = "head -c 30000000 /dev/zero >/tmp/file; sleep 1000"
         self.assert_fails("disk", "out-of-disk", "disk space", "--disk", "20MiB", "--", "sh", "-c", script)
