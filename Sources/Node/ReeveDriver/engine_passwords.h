@@ -1,4 +1,4 @@
-// Passwords for registries, from ~/.docker/config.json of the task's user.
+// Passwords for registries, from ~/.docker/config.json of the task's user, or from a credential helper that it names.
 #pragma once
 
 struct registry_login {

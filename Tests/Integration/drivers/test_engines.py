@@ -15,7 +15,7 @@ import pytest
 from machine import GID, HOME, TEAM, UID
 from support import BASE, PATIENCE_SECONDS, output_of, wait_for
 
-pytestmark = [pytest.mark.isolated, pytest.mark.needs("docker-registry", "skopeo")]
+pytestmark = [pytest.mark.isolated, pytest.mark.needs("docker-registry", "skopeo", "docker-credential-pass", "pass")]
 
 ENGINES = [
     pytest.param("docker", marks=[pytest.mark.docker, pytest.mark.needs(*machine.NEEDS["docker"])]),
@@ -313,7 +313,7 @@ class TestRegistries(EngineTest):
 
         file = self.directory(self.work / ".docker", UID) / "config.json"
         self.expect_failure(self.start("fetch", name, HOME=self.work), "image-missing", f"docker login {SECURED}")
-        for text, part in [("{", "invalid file"), ('{"credsStore": "pass"}', "credential helpers")]:
+        for text, part in [("{", "invalid file"), ('{"credsStore": "pass"}', "docker-credential-pass")]:
             file.write_text(text)
             self.expect_failure(self.start("fetch", name, HOME=self.work), "image-missing", part)
 
@@ -325,3 +325,29 @@ class TestRegistries(EngineTest):
         digest = self.output(fetch(PASSWORD)).splitlines()[-1].split()[0]
         assert self.output(self.shell("echo pinned", using=f"{name}@{digest}", HOME=self.work)) == "pinned\n"
         self.expect_failure(fetch("wrong"), "image-missing", "check the password")
+
+        def as_user(*words, **options):
+            output_of(*words, env={"HOME": self.work, "PATH": os.environ["PATH"]}, cwd="/", **machine.AS_USER, **options)
+
+        as_user("gpg", "--batch", "--passphrase=", "--quick-generate-key", "ada", "future-default")
+        as_user("pass", "init", "ada")
+        as_user("docker-credential-pass", "store", input=json.dumps({"ServerURL": SECURED, "Username": "ada", "Secret": PASSWORD}))
+        stale = {SECURED: {"auth": private.login}}
+        for configuration in {"credsStore": "pass", "auths": {SECURED: {}}}, {"credHelpers": {SECURED: "pass"}, "auths": stale}:
+            file.write_text(json.dumps(configuration))
+            self.output(self.start("fetch", name, HOME=self.work, PULL="always"))
+
+    def test_a_credential_helper_has_only_the_rights_of_the_user(self, request):
+        helper = Path("/usr/local/bin/docker-credential-spy")
+        output_of("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", helper.parent)
+        request.addfinalizer(lambda: output_of("umount", helper.parent))
+        helper.write_text('#!/bin/sh\necho $(id -ru) $(id -G) $(env | grep -c REEVE) $(ls /proc/self/fd) >"$HOME/seen"; exit 1')
+        helper.chmod(0o755)
+        file = self.directory(self.work / ".docker", UID) / "config.json"
+        (helper.parent / "docker-credential-folder").mkdir()
+        for name in "folder/../docker-credential-spy", "spy":
+            assert not (self.work / "seen").exists()
+            file.write_text(json.dumps({"credsStore": name}))
+            # A public image needs no answer.
+            self.output(self.start("fetch", image, HOME=self.work, PULL="always"))
+        assert (self.work / "seen").read_text() == f"{UID} {GID} {TEAM} 0 0 1 2 3\n"
