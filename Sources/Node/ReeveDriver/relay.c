@@ -95,7 +95,7 @@ static void signal_descendants(struct relayed_signal relayed, pid_t command) {
   if (relayed.purpose == PURPOSE_WARNING) tree_warn(&tree, relayed.number);
   else if (relayed.purpose == PURPOSE_USER) tree_signal_target(&tree, command, relayed.number, relayed.target);
   else if (relayed.purpose != PURPOSE_STOP) tree_signal_groups(&tree, relayed.number, 0);
-  else if (!process_delegate_stop(command) && !flush_stop_writers(&tree)) tree_signal_groups(&tree, relayed.number, 0);
+  else if (!process_delegate_stop(command)) flush_stop_writers(&tree, 0);
 }
 
 bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confine)(void), int *status) {

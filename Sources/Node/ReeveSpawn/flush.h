@@ -207,19 +207,21 @@ static inline bool flush_mark_readers(struct process_tree *tree) {
 }
 
 /// Sends SIGTERM to the selection, except for filters that would die before their writers. They end with their input.
-/// False: there are none, and nothing was sent. Then signal the process groups, which also reaches newer children.
-static inline bool flush_stop_writers(struct process_tree *tree) {
+/// Without such filters, it is the same as `tree_signal_groups`.
+static inline void flush_stop_writers(struct process_tree *tree, pid_t leader) {
   TREE_EACH(process, tree) {
     process->is_filter = false;
     process->reaction = process->is_selected ? process_reaction(process->pid, SIGTERM) : REACTION_NONE;
   }
   int chain = 0;
   while (chain < FLUSH_CHAIN_MAX && flush_mark_readers(tree)) chain++;
-  if (chain == 0) return false;
+  if (chain == 0) {
+    tree_signal_groups(tree, SIGTERM, leader);
+    return;
+  }
   pid_t own = getpgrp();
   // A shell comes before its children, so that it doesn't start its next command.
   TREE_EACH_DOWN(process, tree) {
     if (process->is_selected && !process->is_filter && process->group != own) kill(process->pid, SIGTERM);
   }
-  return true;
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -205,9 +206,13 @@ static inline void tree_deselect(struct process_tree *tree, pid_t root, int numb
 
 // MARK: Signalling
 
-/// Signals each process group of the selection once, except for `skipped` and the caller's. Clears the selection.
+/// Signals each process group of the selection once, except for the caller's. Clears the selection.
 /// Unlike a signal for each process, this also reaches children that are newer than the snapshot.
-static inline void tree_signal_groups(struct process_tree *tree, int number, pid_t skipped) {
+///
+/// The group of `leader` comes first, even if the snapshot lacks it. 0: there is none.
+static inline void tree_signal_groups(struct process_tree *tree, int number, pid_t leader) {
+  // Before a child has made its session there is no such group yet.
+  if (leader != 0 && kill(-leader, number) != 0 && errno == ESRCH) kill(leader, number);
   pid_t *groups = calloc(tree->count + 1, sizeof *groups);
   if (groups == NULL) abort();
   size_t count = 0;
@@ -218,7 +223,7 @@ static inline void tree_signal_groups(struct process_tree *tree, int number, pid
   count = pids_sort(groups, count);
   pid_t own = getpgrp();
   for (size_t i = 0; i < count; i++) {
-    if (groups[i] > 1 && groups[i] != skipped && groups[i] != own) kill(-groups[i], number);
+    if (groups[i] > 1 && groups[i] != leader && groups[i] != own) kill(-groups[i], number);
   }
   free(groups);
 }

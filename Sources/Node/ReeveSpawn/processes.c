@@ -127,14 +127,8 @@ static void track_processes(struct task *task) {
 
 // MARK: Signalling
 
-static void signal_selection(const struct task *task, int number) {
-  bool has_main = task->state == TASK_RUNNING;
-  // Before the child has made its session there is no such group yet.
-  if (has_main && kill(-task->pid, number) != 0 && errno == ESRCH) kill(task->pid, number);
-  bool has_rest = has_process_group(task);
-  if (has_rest) kill(-task->pid, number);
-  tree_signal_groups(tree, number, has_main || has_rest ? task->pid : 0);
-}
+/// The ID of the command's process group. 0: that group is gone.
+static pid_t leader_of(const struct task *task) { return task->state == TASK_RUNNING || has_process_group(task) ? task->pid : 0; }
 
 static bool runs_driver(const struct task *task) {
   return task->state == TASK_RUNNING && process_is_called(task->pid, "reeve-driver\n");
@@ -163,11 +157,11 @@ void processes_stop(struct task *task) {
   task->has_wrapped_handler |= tree_has_wrapped_handler(tree, task->pid);
   // Without a grace period, a handler would be killed halfway.
   if (task->own_grace_ms == 0 && task->grace_ms == 0) {
-    signal_selection(task, SIGKILL);
+    tree_signal_groups(tree, SIGKILL, leader_of(task));
     return;
   }
   if (task->state == TASK_RUNNING && process_delegate_stop(task->pid)) return;
-  if (!flush_stop_writers(tree)) signal_selection(task, SIGTERM);
+  flush_stop_writers(tree, leader_of(task));
 }
 
 static void signal_driver(const struct task *task, int number, int value) {
@@ -198,7 +192,7 @@ void processes_signal(struct task *task, int number) {
   select_processes(task);
   // The processes of an engine's container are only in the control group. `group_kill` kills them after the driver.
   if (task->group != NULL && number != SIGKILL) members_each(group_name(task->group), signal_unselected, &number);
-  signal_selection(task, number);
+  tree_signal_groups(tree, number, leader_of(task));
   // The driver must run to pass a pause on. It was stopped first, so that it can't start its command after this check.
   if (number != SIGKILL && runs_driver(task) && signal_detached(task, number, PURPOSE_PAUSE)) kill(task->pid, SIGCONT);
 }

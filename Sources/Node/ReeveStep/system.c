@@ -190,7 +190,8 @@ void descendants_warn(int number) { tree_warn(select_descendants(), number); }
 
 void descendants_signal(int number) {
   struct process_tree *tree = select_descendants();
-  if (number != SIGTERM || !flush_stop_writers(tree)) tree_signal_groups(tree, number, 0);
+  if (number == SIGTERM) flush_stop_writers(tree, 0);
+  else tree_signal_groups(tree, number, 0);
 }
 
 bool has_descendants_except(pid_t ignored) {
