@@ -24,14 +24,16 @@ threading.Thread(target=hide).start()
 
 
 @pytest.fixture(scope="module")
-def site():
+def site(request):
+    """The parameter says whether the node has a shared directory for checkpoints."""
     site = Site()
     site.node = site.data / "agent/node-0"
     site.node.mkdir(parents=True)
     support.output_of("mount", "-t", "tmpfs", "-o", f"size={SIZE}m,nr_inodes=8000,mode=711", "tmpfs", site.node)
     (site.node / "shared").mkdir(0o700)
     (site.node / "link").symlink_to("shared")
-    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB", f"--checkpoints={site.node}/link")
+    options = [f"--checkpoints={site.node}/link"] if getattr(request, "param", True) else []
+    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB", *options)
     yield site
     support.output_of("umount", "-l", site.node)
 
@@ -80,6 +82,8 @@ def test_kept_outputs_count_against_their_user(site):
         check_loss(site, [leave(site, write(size, "part"), "--output=part") for size in (22, 20, 20, 18)])
 
 
+@pytest.mark.parametrize("site", [True, False], ids=["shared", "own"], indirect=True)
+@pytest.mark.own_process
 def test_this_attempt_and_the_next_show_that_their_checkpoint_was_removed(site):
     seen = site.eve.directory / "seen"
     save = "head -c 22M /dev/urandom >state/a; reeve task checkpoint"
