@@ -46,7 +46,7 @@ package struct HookFailure: Hashable, Sendable {
   package var hook: TaskHook
   /// Number 0: unknown.
   package var task: TaskNumber
-  /// The owner of the task. Empty: unknown, because the attempt has ended under an earlier agent.
+  /// The owner of the task. Empty: unknown, because the program has failed under an earlier agent.
   package var user: String
 
   package init(_ hook: TaskHook, task: TaskNumber = TaskNumber(0), user: String = "") {

@@ -122,7 +122,7 @@ struct HookTable: Sendable {
     let user = users[attempt] ?? ""
     guard !failures.contains(where: { $0.cause.user == user }) else { return }
     let hook: TaskHook = if case .epilog? = phases[attempt] { .epilog } else { .prolog }
-    let cause = task.map { HookFailure(hook, task: $0, user: user) } ?? HookFailure(hook)
+    let cause = HookFailure(hook, task: task ?? TaskNumber(0), user: user)
     failures.append((cause, problem))
   }
 
