@@ -64,7 +64,8 @@ final class ProcessExecutor: Executor {
       socket: TaskSocket.path(in: options.data),
       units: options.membership.units,
       cpuMillis: options.membership.resources.cpuMillis,
-      partitions: options.membership.attributes.filter { $0.name == AttributeConstraint.partitionAttribute }.map(\.value),
+      partitions: options.membership.attributes.filter { $0.name == AttributeConstraint.partitionAttribute }
+        .map(\.value),
       filtersGPUs: gpuFilter != nil
     )
     self.log = log

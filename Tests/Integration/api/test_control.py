@@ -100,6 +100,15 @@ def test_each_target_gets_its_signal_once(cluster, nodes):
         seen += len(receivers)
 
 
+def test_the_only_rank_gets_a_signal_without_its_variables(cluster):
+    job = sbatch(cluster, "srun env -i bash listen rank bare; :")
+    lines(cluster, "bare", 1)
+    await_start(cluster, job)
+    cluster.output("bin/scancel", "-sUSR1", job)
+    assert lines(cluster, "bare", 2)[1:] == ["rank USR1"]
+    cluster.output("bin/scancel", job)
+
+
 def test_srun_names_a_rank_that_has_crashed(cluster):
     sbatch(cluster, "srun sh -c '[ $SLURM_PROCID = 0 ] || kill -KILL $$' 2>crash", "-N2")
     line = lines(cluster, "crash", 1)[0]

@@ -120,7 +120,9 @@ struct SlurmSelection: Sendable {
     var jobs = lines(of: records)
     if jobs.contains(where: \.hasOpenPartition) {
       let allNodes = if let knownNodes { knownNodes } else { try await client.nodes() }
-      let partitionsByNode = Dictionary(allNodes.map { ($0.name, $0.attributes[AttributeConstraint.partitionAttribute] ?? "") }) { $1 }
+      let partitionsByNode = Dictionary(
+        allNodes.map { ($0.name, $0.attributes[AttributeConstraint.partitionAttribute] ?? "") }
+      ) { $1 }
       for i in jobs.indices where jobs[i].hasOpenPartition {
         if let ofNode = partitionsByNode[jobs[i].nodes[0]] { jobs[i].choosePartition(among: ofNode) }
       }

@@ -40,7 +40,9 @@ package struct ClusterInventory: Sendable {
 
   /// Whether enough nodes, or enough machines of one pool, would suit the task if they were empty.
   func canHold(_ template: TaskTemplate, in partitionList: String?) -> Bool {
-    let lists = (nodes.map(\.attributes) + pools.map(\.attributes)).compactMap { $0[AttributeConstraint.partitionAttribute] }
+    let lists = (nodes.map(\.attributes) + pools.map(\.attributes)).compactMap {
+      $0[AttributeConstraint.partitionAttribute]
+    }
     let names = [partitionList ?? SlurmVariable.defaultPartition].splitAtCommas
     var task = template
     if Set(lists.splitAtCommas).isSuperset(of: names) {

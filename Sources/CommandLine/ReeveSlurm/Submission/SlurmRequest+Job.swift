@@ -175,7 +175,9 @@ extension SlurmRequest {
 
   /// The settings that only the script's variables record. As in Slurm, accounts and QOS are in lower case.
   private func labels(of job: JobSpec) -> [SlurmVariable: String?] {
-    let constraint = job.templates[0].constraints.first { $0.attribute == AttributeConstraint.partitionAttribute && !$0.isNegated }
+    let constraint = job.templates[0].constraints.first {
+      $0.attribute == AttributeConstraint.partitionAttribute && !$0.isNegated
+    }
     let partition = constraint?.values.joined(separator: ",") ?? self[.partition]?.value
     return [
       .partition: partition ?? SlurmVariable.defaultPartition,

@@ -61,7 +61,8 @@ import Testing
     #expect(actions == [.handOver] && story.reported.ends.isEmpty)
   }
 
-  @Test mutating func `a failed epilog names the owner of an attempt that has ended under an earlier agent`() {
+  @Test mutating func `a failed epilog names the owner of an attempt that has ended under an earlier agent`()
+  {
     story.core.useHooks(unfinished: [1: "eve"], ended: [], failure: nil)
     story.at(1_000)
     story.at(2_000, .hookEnded(1, .failed("stuck")))

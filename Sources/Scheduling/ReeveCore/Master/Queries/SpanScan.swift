@@ -202,7 +202,9 @@ struct SpanScan {
     entry.directory = template.directory ?? ""
     entry.beginTime = template.beginTime ?? WallTime.none
     entry.gpuMillis = template.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
-    let partitions = template.constraints.first { $0.attribute == AttributeConstraint.partitionAttribute && !$0.isNegated }
+    let partitions = template.constraints.first {
+      $0.attribute == AttributeConstraint.partitionAttribute && !$0.isNegated
+    }
     entry.partition = partitions?.values.joined(separator: ",") ?? ""
     if job.isForSlurm { entry.addSlurmLabels(of: template, isUpdated: job.resized[index] != nil) }
     for text in [entry.comment, entry.directory, entry.partition, entry.account, entry.qos] {
