@@ -27,13 +27,19 @@ threading.Thread(target=hide).start()
 def site(request):
     """The parameter says whether the node has a shared directory for checkpoints."""
     site = Site()
-    site.node = site.data / "agent/node-0"
+    is_shared = getattr(request, "param", True)
+    site.node = site.data / "agent/node-0" if is_shared else site.directory / "own"
     site.node.mkdir(parents=True)
     support.output_of("mount", "-t", "tmpfs", "-o", f"size={SIZE}m,nr_inodes=8000,mode=711", "tmpfs", site.node)
     (site.node / "shared").mkdir(0o700)
     (site.node / "link").symlink_to("shared")
-    options = [f"--checkpoints={site.node}/link"] if getattr(request, "param", True) else []
-    site.open("--nodes=1", "--cpus=4", f"--min-free-disk={RESERVE}MiB", *options)
+    options = ["--cpus=4", f"--min-free-disk={RESERVE}MiB"]
+    site.open("--nodes=1", *options, f"--checkpoints={site.node}/link")
+    if not is_shared:
+        # The nodes of `reeve up` always share a directory.
+        site.reeve("nodes", "drain", "node-0")
+        site.start("own", site.program, "agent", "--name=own", "--data", site.node, *options)
+        support.wait_for("the node", lambda: len(site.json("nodes")) == 2)
     yield site
     support.output_of("umount", "-l", site.node)
 
