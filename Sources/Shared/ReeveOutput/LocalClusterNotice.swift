@@ -77,7 +77,7 @@ package enum LocalClusterNotice {
   package static func end(runningTasks tasks: [String], stopsTasks: Bool) -> [String] {
     guard !tasks.isEmpty else { return [] }
     let overflowText = tasks.count > namesMax ? " and \(Amounts.count(tasks.count - namesMax)) more" : ""
-    let names = tasks.prefix(namesMax).joined(separator: ", ") + overflowText
+    let names = tasks.prefix(namesMax).map(selector(of:)).joined(separator: ", ") + overflowText
     let count = Amounts.count(tasks.count, "task")
     guard !stopsTasks else {
       return [
@@ -89,6 +89,14 @@ package enum LocalClusterNotice {
       "reeve: the cluster has stopped, and \(count) continue\(tasks.count == 1 ? "s" : ""): \(names)",
       "hint: the next `reeve up` takes \(pronoun(tasks)) over, and `reeve down --stop-tasks` stops \(pronoun(tasks))",
     ]
+  }
+
+  /// Replaces the file ID in `JOB/TASK` by the job's ID, unless it lacks a part of that. Commands accept both.
+  private static func selector(of task: String) -> String {
+    let id = JobID(String(task.prefix { $0 != "/" }))
+    // See `JobID.fileID(serial:)`.
+    let isWhole = id.stem.count < 40 && id.stem != "job"
+    return (isWhole ? id.stem : id.text) + task.drop { $0 != "/" }
   }
 
   private static func pronoun(_ tasks: [String]) -> String { tasks.count == 1 ? "it" : "them" }

@@ -73,6 +73,9 @@ import Testing
     func lines(_ count: Int, stopsTasks: Bool = false) -> [String] {
       LocalClusterNotice.end(runningTasks: (0..<count).map { "j/sh.\($0)" }, stopsTasks: stopsTasks)
     }
+    let long = String(repeating: "a", count: 40) + "--3/sh"
+    let names = LocalClusterNotice.end(runningTasks: ["night--1/sh", "job--2/sh", long], stopsTasks: true)
+    #expect(names[0].hasSuffix(": night/sh, job--2/sh, \(long)"))
     #expect(lines(0) == [] && lines(0, stopsTasks: true) == [])
     #expect(lines(1)[0] == "reeve: the cluster has stopped, and 1 task continues: j/sh.0")
     #expect(lines(7)[0].hasSuffix("7 tasks continue: j/sh.0, j/sh.1, j/sh.2, j/sh.3, j/sh.4 and 2 more"))

@@ -107,7 +107,6 @@ extension [LocalNode] {
     // Each node of a gang reports the same task.
     var seenTasks: Set<String> = []
     let tasks = try flatMap { try $0.runningTasks() }.filter { seenTasks.insert($0).inserted }
-      .map { JobID(String($0.prefix { $0 != "/" })).stem + $0.drop { $0 != "/" } }
     let lines = LocalClusterNotice.end(runningTasks: tasks, stopsTasks: stopping)
     StandardError.write(lines.map { $0 + "\n" }.joined())
     guard stopping else { return tasks.count }

@@ -149,7 +149,8 @@ struct TargetFinder {
       .unknownDependency,
       field: "tasks[\(external.entry)].after",
       "task \(name.quoted) not found in job \(jobs[head].spec.id.text.quoted)",
-      hint: "list its tasks with `reeve ps \(external.job.isAbsolute ? jobs[head].spec.qualifiedID : jobs[head].spec.id)`"
+      hint:
+        "list its tasks with `reeve ps \(external.job.isAbsolute ? jobs[head].spec.qualifiedID : jobs[head].spec.id)`"
     )
   }
 

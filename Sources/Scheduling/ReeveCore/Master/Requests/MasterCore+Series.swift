@@ -67,7 +67,9 @@ extension MasterCore {
 
   /// Whether a new series would only end these tasks again, because their dependencies are still failed.
   private func hasOnlyUnmeetableTasks(_ tasks: [TaskRange], at wall: WallTime) -> Bool {
-    guard tasks.distinct.subtracting(dependencyFailures(inJobsOf: tasks.distinct)).isEmpty else { return false }
+    guard tasks.distinct.subtracting(dependencyFailures(inJobsOf: tasks.distinct)).isEmpty else {
+      return false
+    }
     var copy = self
     var unused: [MasterEffect] = []
     copy.beginSeries(of: tasks, at: wall, into: &unused)
