@@ -72,16 +72,6 @@ import Testing
     #expect(master.core.violations().isEmpty)
   }
 
-  @Test mutating func `a retry changes nothing while the dependency is still failed`() {
-    begin(Self.conditions())
-    end(1, .exitCode)
-    let before = master.core.state
-    master.time += 1_000
-    master.order(.retry(alsoCancelled: false), "j/on-\(DependencyKind.Condition.succeeded.word)")
-    #expect(master.sent.contains { if case .obeyed(_, .success(0)) = $0 { true } else { false } })
-    #expect(master.core.state.jobs == before.jobs)
-  }
-
   @Test mutating func `an array waits for another task by task`() {
     begin(Self.arrays(DependencyKind(.succeeded, isEach: true)))
     end(2)

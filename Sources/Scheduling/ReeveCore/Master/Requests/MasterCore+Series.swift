@@ -33,7 +33,6 @@ extension MasterCore {
     try state.checkOverlap(reopening: reopened)
     try admit(resized, by: change, reopening: reopened)
     try cluster.state.checkKeptReaders(outside: reopened)
-    if hasOnlyUnmeetableTasks(reopened, at: now.wall) { return 0 }
     withdrawOutputs(of: runs(wanted) { state, _ in state == .succeeded })
     resize(resized, by: change, into: &effects)
     applyDefaultTime(to: reopened, into: &effects)
@@ -63,17 +62,6 @@ extension MasterCore {
     for (job, indexRanges) in cluster.state.jobs.taskIndices(of: (reopened + blocked).distinct) {
       endUnmeetable(in: job, indexRanges, at: wall, into: &effects)
     }
-  }
-
-  /// Whether a new series would only end these tasks again, because their dependencies are still failed.
-  private func hasOnlyUnmeetableTasks(_ tasks: [TaskRange], at wall: WallTime) -> Bool {
-    guard tasks.distinct.subtracting(dependencyFailures(inJobsOf: tasks.distinct)).isEmpty else {
-      return false
-    }
-    var copy = self
-    var unused: [MasterEffect] = []
-    copy.beginSeries(of: tasks, at: wall, into: &unused)
-    return copy.runs(tasks) { state, _ in state != .failed }.isEmpty
   }
 
   private func dependencyFailures(inJobsOf tasks: [TaskRange]) -> [TaskRange] {
