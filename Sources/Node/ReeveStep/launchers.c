@@ -62,14 +62,11 @@ static char *find_other_program(const char *name) {
 
 bool has_old_open_mpi(void) { return find_other_program("orted") != NULL; }
 
-/// The part of a path after the sandbox, without links. NULL: it is elsewhere, or doesn't exist.
-static const char *part_in_sandbox(const char *path) {
-  char sandbox[PATH_MAX], resolved[PATH_MAX];
-  if (realpath(variable("REEVE_SANDBOX", ""), sandbox) == NULL || realpath(path, resolved) == NULL) return NULL;
-  return has_prefix(formatted("%s/", resolved), formatted("%s/", sandbox)) ? formatted("%s", resolved + strlen(sandbox)) : NULL;
+static bool is_in_sandbox(void) {
+  char sandbox[PATH_MAX], current[PATH_MAX];
+  if (realpath(variable("REEVE_SANDBOX", ""), sandbox) == NULL || getcwd(current, sizeof current) == NULL) return false;
+  return has_prefix(formatted("%s/", current), formatted("%s/", sandbox));
 }
-
-static bool is_in_sandbox(void) { return part_in_sandbox(".") != NULL; }
 
 /// A script may put MPI before the links in the PATH, as with `module load`. Bash prefers a function to both.
 static void define_launcher(const char *name) {
@@ -182,24 +179,6 @@ static void prepare_launcher(void) {
   print_warning("%s and %s share a host, so mpirun puts their ranks on %s; use --per-node or srun", first, gang.members[rank].name, first);
 }
 
-/// Makes the path of a file in the sandbox relative, also after `=`, because mpirun sends the same words to all nodes.
-///
-/// Other paths stay, because a program that changes its directory would silently write elsewhere.
-static const char *with_relative_path(const char *word) {
-  const char *path = *word == '-' && strchr(word, '=') != NULL ? strchr(word, '=') + 1 : word;
-  struct stat status;
-  if (*path != '/' || stat(path, &status) != 0 || !S_ISREG(status.st_mode)) return word;
-  // An input can be a link to a file outside the sandbox.
-  const char *name = strrchr(path, '/');
-  const char *directory = part_in_sandbox(formatted("%.*s/", (int)(name - path), path));
-  if (directory == NULL) return word;
-  const char *sandbox = ".";
-  for (const char *rest = part_in_sandbox("."); *rest != 0; rest++) {
-    if (*rest == '/') sandbox = formatted("%s/..", sandbox);
-  }
-  return formatted("%.*s%s%s%s", (int)(path - word), word, sandbox, directory, name);
-}
-
 noreturn void launchers_execute(char **command) {
   bool is_launcher = is_mpi_launcher(command[0]);
   const char *program = command[0];
@@ -209,8 +188,7 @@ noreturn void launchers_execute(char **command) {
   bool needs_directory = launcher_lacks_directory(command);
   struct words words = {0};
   for (char **word = command; *word != NULL; word++) {
-    if (word == command) words_add(&words, program);
-    else words_add(&words, needs_directory && gang.count > 1 ? with_relative_path(*word) : *word);
+    words_add(&words, word == command ? program : *word);
     if (!needs_directory || (word != command && !is_equal(*word, ":"))) continue;
     // reeve-rsh starts the daemon of each node in the right directory.
     words_add(&words, "-wdir");

@@ -93,20 +93,6 @@ def test_mpirun_uses_the_sandbox_and_gpus_of_each_node(library, words, is_in_pat
     assert gang.finish() == [f"0 a 0,1 {gang.path(0, 'work')}", f"1 a 2,3 {gang.path(1, 'work')}"]
 
 
-@pytest.mark.parametrize("directory", [".", "deep/er"])
-def test_mpirun_finds_files_of_the_sandbox_by_their_full_paths(library, directory):
-    script = f"top=$PWD; cd {directory}; mpirun $top/show --input=$REEVE_SANDBOX/deep/input $top/new"
-    gang = Members("sh", "-c", script, hosts=HOSTS[:2], ranks=[], REEVE_CPUS="1", **library)
-    for rank in 0, 1:
-        gang.path(rank, "work/deep/er").mkdir(parents=True)
-        gang.path(rank, "work/show").write_text(f"#!/bin/sh\necho {rank} $(cat ${{1#--input=}}) $2")
-        gang.path(rank, "work/show").chmod(0o755)
-        gang.path(rank, "stored").write_text(f"input-{rank}")
-        gang.path(rank, "work/deep/input").symlink_to(gang.path(rank, "stored"))
-        gang.start(rank)
-    assert gang.finish() == [f"{rank} input-{rank} {gang.path(0, 'work/new')}" for rank in (0, 1)]
-
-
 def test_mpirun_tells_the_members_of_one_machine_apart(library):
     gang = Members("mpirun", "printenv", "REEVE_NODE_RANK", hosts=3 * [(None, "127.0.0.1")], **library)
     assert gang.finish() == list("001122")
