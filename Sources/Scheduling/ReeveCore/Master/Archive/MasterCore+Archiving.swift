@@ -118,21 +118,4 @@ extension MasterCore {
     frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
     allocator.releaseClaims { [table = cluster.state.frameworks] in !table.rows.has($0.index) }
   }
-
-  /// Rejects a new series in jobs whose dependencies have no record any more.
-  func checkTargets(of tasks: [TaskRange]) throws(Refusal) {
-    let jobs = cluster.state.jobs
-    for (part, _) in jobs.taskIndices(of: tasks) {
-      if let i = jobs[part].externalTargets.firstIndex(where: { !jobs.has($0.job) }) {
-        let id = jobs[part].spec.id
-        let target = jobs[part].spec.externalDependencies[i].job
-        throw Refusal(
-          .conflict,
-          field: "job",
-          "job \"\(id)\" can't be retried, because it depends on job \"\(target)\", which was forgotten or has expired",
-          hint: "submit it again without that dependency"
-        )
-      }
-    }
-  }
 }

@@ -80,8 +80,8 @@ extension MasterCore {
       resize(running, by: ResourceChange(time: .to(limit.microseconds)), into: &effects)
       return running.taskCount
     case .retry(let alsoCancelled, let alsoCompleted, let change):
-      for selector in selectors { try checkRetry(selector) }
-      try checkNotReused(try runs(selectors.filter { !$0.job.isEmpty }))
+      for selector in selectors { try cluster.state.checkRetry(selector) }
+      try cluster.state.checkNotReused(try runs(selectors.filter { !$0.job.isEmpty }))
       return try retry(
         try runs(selectors).filter { isOfQueue($0) && !isReused($0) },
         // If no job is called `nightly.17`, this is a task.
@@ -160,18 +160,6 @@ extension MasterCore {
     let tasks = try cluster.tasksToSignal(among: selected)
     for task in tasks { cluster.send(signal, to: task) }
     return tasks.count
-  }
-
-  /// Rejects the retry of a framework's job. The framework has received the results, and resubmits tasks
-  /// itself.
-  private func checkRetry(_ selector: TaskSelector) throws(Refusal) {
-    if let head = cluster.state.jobs[JobID(selector.job)], cluster.state.jobs[head].framework != .batch {
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(selector.job)\" belongs to a framework, so only the framework can retry its tasks"
-      )
-    }
   }
 
   func isOfQueue(_ run: TaskRange) -> Bool {

@@ -22,8 +22,8 @@ extension MasterCore {
       areWholeJobs ? [] : DependentSearch(unrunAfter: named, in: cluster.state).ranges(in: cluster.state)
     let retried = (named + runs(unrun) { state, _ in state == .failed }).distinct
     let affected = (retried + cluster.state.markedSources(of: retried)).distinct
-    try checkTargets(of: affected + runs(selected) { state, _ in state == .skipped })
-    try checkTerminals(of: named)
+    try cluster.state.checkTargets(of: affected + runs(selected) { state, _ in state == .skipped })
+    try cluster.state.checkTerminals(of: named)
     try checkInputs(of: affected)
     // Later steps have requests of their own, which weren't the problem.
     let resized = change.isEmpty ? [] : named.subtracting(dependencyFailures(inJobsOf: named))
@@ -68,22 +68,6 @@ extension MasterCore {
     cluster.state.jobs.taskIndices(of: tasks).flatMap { job, _ in
       cluster.state.jobs[job].unstartedEnds.runs.filter { $0.value.reason == .dependencyFailed }
         .map { cluster.state.jobs[job].run($0.indices) }
-    }
-  }
-
-  /// Rejects tasks with a terminal, because their client has left.
-  private func checkTerminals(of series: [TaskRange]) throws(Refusal) {
-    for (number, _) in cluster.state.jobs.taskIndices(of: series) {
-      // Such a task is alone in its job.
-      let job = cluster.state.jobs[number]
-      if cluster.state.templates[job.template(at: 0).index].hasTerminal {
-        throw Refusal(
-          .conflict,
-          field: "task",
-          "job \(job.spec.id) had a terminal, so it can't be retried",
-          hint: "start it again with `reeve run --pty`"
-        )
-      }
     }
   }
 

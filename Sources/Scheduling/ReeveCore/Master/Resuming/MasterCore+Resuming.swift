@@ -26,22 +26,6 @@ extension MasterCore {
     !cluster.state.jobs.reusers(of: cluster.state.jobs.job(of: run.first)).isEmpty
   }
 
-  /// Rejects a retry that could replace results of another job.
-  func checkNotReused(_ runs: [TaskRange]) throws(Refusal) {
-    for (job, _) in cluster.state.jobs.taskIndices(of: runs) {
-      if let reuser = cluster.state.jobs.reusers(of: job).last {
-        let id = state.fullName(ofJob: job)
-        let newID = state.fullName(ofJob: reuser)
-        throw Refusal(
-          .conflict,
-          field: "job",
-          "job \"\(id)\" can't be retried, because job \"\(newID)\" reuses its results",
-          hint: "retry job \(newID), or submit the job again with --resume \(id)"
-        )
-      }
-    }
-  }
-
   /// Says where the result and the files of a task are.
   func fillOrigin(of view: inout TaskView, _ taskIndex: Int, in spec: JobSpec) {
     view.origin = spec.files.origin(of: taskIndex)
