@@ -25,17 +25,21 @@
 #define KUBERNETES_AWAIT "while reeve_list; do reeve_pause; done\n"
 
 /// Kills the orphans that aren't filters, and waits for the filters, as in flush.h. If their time is over, `$1` becomes a failure.
+/// Other trees, such as that of `kubectl exec`, don't count.
 #define KUBERNETES_FLUSH \
+  "reeve_orphans() { reeve_list; orphans=; for pid in $others; do\n" \
+  "  reeve_read $pid && [ $parent = 1 ] && orphans=\"$orphans $pid\"\n" \
+  "done; [ \"$orphans\" ]; }\n" \
   "read -r began rest </proc/uptime\n" \
-  "while reeve_list; do\n" \
+  "while reeve_orphans; do\n" \
   "  read -r now rest </proc/uptime; age=$(((${now%.*} - ${began%.*}) * 1000))\n" \
   "  if [ $age -gt " KUBERNETES_NUMBER(FLUSH_MAX_MS) " ]; then\n" \
   "    printf %s \"" FLUSH_KILLED_LINE "\" >&3; exit $(($1 == 0 ? 137 : $1))\n" \
   "  fi\n" \
-  "  for pid in $others; do\n" \
-  "    reeve_read $pid && [ $parent = 1 ] || continue\n" \
+  "  for pid in $orphans; do\n" \
+  "    reeve_read $pid\n" \
   "    case $state in [RD]*) [ $age -gt " KUBERNETES_NUMBER(FLUSH_BUSY_MS) " ] || continue ;; esac\n" \
-  "    [ -p /proc/$pid/fd/0 ] || kill -KILL $pid\n" \
+  "    [ -p /proc/$pid/fd/0 ] && ! [ /proc/$pid/fd/0 -ef /proc/$$/fd/0 ] || kill -KILL $pid\n" \
   "  done\n" \
   "  reeve_pause\n" \
   "done\n"

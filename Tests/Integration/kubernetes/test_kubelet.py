@@ -1,5 +1,6 @@
 """Tasks as pods and nodes as pods, from `reeve` down to real containers."""
 
+import contextlib
 import functools
 import json
 import os
@@ -130,6 +131,13 @@ class TaskTests(unittest.TestCase):
         try_reeve("cancel", "filtered")
         try_reeve("wait", "filtered")
         self.assertEqual(try_reeve("logs", "filtered").stdout, "ready\nsaved\n")
+
+    def test_a_command_of_kubectl_does_not_keep_a_pod(self):
+        submit_until_it_prints("entered", *POD, "--", "sh", "-c", "echo ready; until [ -e /tmp/in ]; do sleep 0.1; done")
+        [pod] = plane.pods()
+        with contextlib.suppress(AssertionError):
+            plane.kubectl("--namespace=reeve-tasks", "exec", pod["metadata"]["name"], "--", "sh", "-c", "touch /tmp/in; sleep 1000")
+        self.assertEqual(try_reeve("wait", "entered").returncode, 0)
 
     def test_files_count_towards_the_disk_limit(self):
         script = "head -c 30000000 /dev/zero >/tmp/file; sleep 1000"
