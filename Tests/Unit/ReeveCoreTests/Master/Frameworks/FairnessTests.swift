@@ -83,12 +83,14 @@ import Testing
   }
 
   @Test mutating func `the blocked shape of a role has its GPUs`() {
-    master.submit(.of(8))
-    master.subscribe("f", on: one, role: "other")
+    master = .withFourNodes()
+    master.submit(.of(16))
+    master.subscribe("g", on: 12, role: "other")
     var demand = ShapeDemand(key: 1, resources: .cores(2), count: 1)
     demand.units = [CustomResourceAmount(gpuMillis: 1_000)]
-    master.say(.demand([demand]), on: one)
-    master.offer(.cores(0), largest: .cores(8))
-    #expect(roles()[1].blocked?.resources == ResourceSet(.cores(2), demand.units))
+    master.say(.demand([demand]), on: 12)
+    for node: NodeNumber in [1, 2, 3, 4] { master.reportNode(node, freeCores: 0) }
+    let role = roles().first { $0.role.name == "other" }
+    #expect(role?.blocked?.resources == ResourceSet(.cores(2), demand.units))
   }
 }

@@ -82,7 +82,11 @@ import Testing
   @Test mutating func `the owner of an open job can close it as completed, like a framework`() {
     var spec = JobSpec.of(1, id: "j")
     spec.isOpen = true
+    master = MasterStory()
+    master.connect()
+    _ = master.place("n")
     master.submit(spec)
+    master.offer(.cores(9, memory: 64))
     var dependent = JobSpec.of(1, id: "later")
     dependent.externalDependencies = [ExternalDependency(entry: 0, job: "j", task: "")]
     master.order(.complete, "j")
