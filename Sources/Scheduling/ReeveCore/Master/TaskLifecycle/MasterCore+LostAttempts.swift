@@ -91,7 +91,7 @@ extension MasterCore {
       } else if !unheard.isEmpty || attempt < movingBefore {
         // The attempt may have started on a node that no rack scheduler has heard yet.
         awaitedAttempts.append(LostAttempt(name, on: NodeNumber(0)))
-      } else if countsAsStarted(activeTask) {
+      } else if cluster.state.countsAsStarted(activeTask) {
         started.append(LostAttempt(name, on: NodeNumber(0)))
       } else {
         unstarted.append(name)
@@ -103,14 +103,6 @@ extension MasterCore {
     }
     takeBack(unstarted, at: now, into: &effects)
     lose(started, at: now, into: &effects)
-  }
-
-  /// Whether an attempt that no node reports may have started all the same, and its task cares about that.
-  private func countsAsStarted(_ active: ActiveTask) -> Bool {
-    let template = cluster.state.templates[active.template.index]
-    let registry = cluster.state.registry
-    return template.onNodeLoss != .requeue && registry.mayBeOnLostNode(active.attempt, of: active.rack)
-      || !template.mayRunAgain && registry.mayBeOnResetNode(active.attempt, of: active.rack)
   }
 
   /// Journals that a node may have lost its records of starts, with its disk or in a power cut.
@@ -216,7 +208,7 @@ extension MasterCore {
         {
           continue
         }
-        if !template.mayRunAgain, !activeTask.hasStarted, !countsAsStarted(activeTask) {
+        if !template.mayRunAgain, !activeTask.hasStarted, !cluster.state.countsAsStarted(activeTask) {
           unstarted.append(name)
           continue
         }

@@ -64,7 +64,7 @@ extension MasterCore {
   ///
   /// The journal may divide many results. If it then lacks the stop, it also lacks a failure that causes it again.
   private mutating func endTasks(with ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
-    let failures = limitedFailures(among: ends)
+    let failures = cluster.state.limitedFailures(among: ends)
     guard !failures.isEmpty else { return record(ends, at: now, into: &effects) }
     let failedTasks = Set(failures.values.joined().map(\.task))
     let otherEnds = ends.filter { !failedTasks.contains($0.task) }
@@ -196,18 +196,6 @@ extension MasterCore {
     guard failuresMax > 0, ownFailures >= failuresMax, !cluster.state.jobs.isOver(head) else { return }
     _ = close(head, .jobStopped, at: wall, into: &effects)
     _ = end(state.jobs.tasks(of: [head]), .jobStopped, at: wall, into: &effects)
-  }
-
-  /// The failures in jobs with a limit for failed tasks, by job.
-  private func limitedFailures(among ends: [TaskEnd]) -> [JobNumber: [TaskEnd]] {
-    var failures: [JobNumber: [TaskEnd]] = [:]
-    var job = JobNumber(0)
-    for i in ends.indices where ends[i].reason.outcome == .failed {
-      job = cluster.state.jobs.job(of: ends[i].task, guess: job)
-      let head = cluster.state.jobs[job].head
-      if cluster.state.jobs[head].spec.failuresMax > 0 { failures[head, default: []].append(ends[i]) }
-    }
-    return failures
   }
 
   /// Ends tasks of a job whose dependencies can't be met. `indexRanges`: tasks to check, or `nil` for all.
