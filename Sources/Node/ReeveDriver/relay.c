@@ -47,7 +47,7 @@ void relay_send_guest(int channel, int listener, int plan) {
 
 // MARK: In the container
 
-static bool has_wrapped_handler, is_paused;
+static bool has_wrapped_handler, is_paused, is_stopping;
 static struct process_tree tree;
 static struct guest {
   pid_t pid;
@@ -98,6 +98,19 @@ static void signal_descendants(struct relayed_signal relayed, pid_t command) {
   else if (!process_delegate_stop(command)) flush_stop_writers(&tree, 0);
 }
 
+/// Stops the task only once, because at a shutdown both systemd and the supervisor stop a container of Podman.
+static void stop_descendants(pid_t command) {
+  if (is_stopping) return;
+  is_stopping = true;
+  signal_descendants((struct relayed_signal){SIGTERM, PURPOSE_STOP, TARGET_NONE}, command);
+}
+
+/// Engines and systemd signal only the first process of a container.
+static void pass_on_engine_signal(int number, pid_t command) {
+  if (number == SIGTERM) stop_descendants(command);
+  else kill(-command, number);
+}
+
 bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confine)(void), int *status) {
   // srun knows by this name that its ranks have got a signal already.
   prctl(PR_SET_NAME, "reeve-inside");
@@ -106,7 +119,7 @@ bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confi
   int signals = signalfd(-1, &all, SFD_CLOEXEC);
   if (signals < 0) return false;
   struct flush flush = {.inputs = input, .input_count = 1};
-  for (bool is_stopping = false, has_ended = false;;) {
+  for (bool has_ended = false;;) {
     bool is_flushing = has_ended && !is_stopping;
     if (is_flushing && !flush_descendants(&flush, 0)) {
       *status = flush_status(flush.verdict, *status);
@@ -125,15 +138,14 @@ bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confi
         close(passed[1]);
         continue;
       }
-      is_stopping |= relayed.purpose == PURPOSE_STOP;
-      if (relayed.purpose != PURPOSE_NONE) signal_descendants(relayed, command);
+      if (relayed.purpose == PURPOSE_STOP) stop_descendants(command);
+      else if (relayed.purpose != PURPOSE_NONE) signal_descendants(relayed, command);
       // If the command is in the driver's process group, it has got the signal already, and this call finds no group.
       else if (!has_ended && !(is_stopping && relayed.number == SIGTERM)) kill(-command, relayed.number);
     }
     struct signalfd_siginfo received;
     if (files[1].revents == 0 || read(signals, &received, sizeof received) != sizeof received) continue;
-    // Engines signal only the first process of a container.
-    if (received.ssi_signo != SIGCHLD && getpid() == 1 && !has_ended) kill(-command, (int)received.ssi_signo);
+    if (received.ssi_signo != SIGCHLD && getpid() == 1 && !has_ended) pass_on_engine_signal((int)received.ssi_signo, command);
     pid_t pid;
     for (int found; (pid = waitpid(-1, &found, WNOHANG)) > 0;) {
       end_guest(pid, found);

@@ -191,6 +191,13 @@ class TestContainers(EngineTest):
         assert self.finish(self.shell("exit 137"))[0] == 137
         assert self.finish(self.shell("kill -KILL $$"))[0] == -signal.SIGKILL
 
+    def test_sigterm_from_the_engine_waits_for_a_wrapped_program(self):
+        program = "trap 'echo saved; exit' TERM; echo started; while :; do sleep 0.05; done"
+        task = self.start("run", image, "sh", "-c", 'setsid sh -c "$0"; :', program)
+        assert task.stdout.readline() == "started\n"
+        output_of(DRIVER, "kill", "--signal", "TERM", daemon.containers()[0][0].strip("/"))
+        assert self.finish(task)[:2] == (143, "saved\n")
+
     def test_labels_and_no_secrets(self):
         task = self.started(variables={"TOKEN": "very-secret"})
         assert self.output(self.start("list")) == f"{self.attempt}\n"
