@@ -242,6 +242,8 @@ int engine_run(const char *image, char **given_command) {
   if (setting_number("DISK") > 0) engine_report_final_size(attempt);
   if (!is_memory_watched && setting_number("MEMORY") > 0 && engine_ran_out_of_memory(first.pid)) {
     failure_note(REASON_MEMORY, "the container exceeded its memory limit");
+    // The agent ignores the report after a success.
+    if (status == 0) return EXIT_DRIVER_FAILED;
     if (WIFEXITED(status)) return WEXITSTATUS(status);
   }
   command_end_like(status);

@@ -255,6 +255,7 @@ class TestContainers(EngineTest):
             pytest.skip("this machine can't limit memory")
         self.finish(self.shell("dd if=/dev/zero of=/dev/null bs=300M count=1", **settings))
         assert re.search("^out-of-memory ", self.report.read_text())
+        self.expect_failure(self.shell("exec 2>&1; dd if=/dev/zero of=/dev/null bs=300M count=1; true", **settings), "out-of-memory")
 
     def test_gpus(self):
         script = "env | grep -E '^[^=]*(GPU|VISIBLE)' | sort"
