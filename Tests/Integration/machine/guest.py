@@ -9,11 +9,16 @@ import shlex
 import subprocess
 from pathlib import Path
 
+import pytest
+
 import support
 
 # `make-image` fills it.
 IMAGE = support.TOOLS / "machine"
+PACKAGES = support.BUILD / "packages"
 QEMU = "qemu-system-x86_64"
+MARKS = [pytest.mark.machine, pytest.mark.seconds_max(3600), pytest.mark.needs(QEMU, "ssh", f"{IMAGE}/recipe")]
+UNITS = "reeve-server reeve-agent"
 # An emulated guest on a busy host is about a hundred times as slow as a machine.
 PATIENCE_SECONDS = 1200
 KERNEL_OPTIONS = "root=/dev/vda rw console=ttyS0 quiet mitigations=off net.ifnames=0 nokaslr init_on_alloc=0 cryptomgr.notests"
@@ -140,3 +145,14 @@ class Guest:
     def result(self, job):
         """Waits for the end of a job, and returns its task."""
         return json.loads(self.output(f"reeve wait -q --timeout 120s {job} >&2 || true; reeve show {job}/sh --json"))
+
+
+def boot_with_reeve():
+    """Returns a new guest on which the units of the Debian package run."""
+    if not (packages := list(PACKAGES.glob("reeve_*_amd64.deb"))):
+        pytest.skip(f"{PACKAGES} has no Debian package for amd64")
+    guest = Guest()
+    guest.boot()
+    guest.put(packages[0], "/srv/reeve.deb")
+    guest.output(f"dpkg --install /srv/reeve.deb; systemctl enable --now {UNITS}; sync")
+    return guest

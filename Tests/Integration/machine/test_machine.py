@@ -5,12 +5,10 @@ import re
 import pytest
 
 import support
-from guest import IMAGE, QEMU, Guest
+from guest import MARKS, UNITS, boot_with_reeve
 
-PACKAGES = support.BUILD / "packages"
-pytestmark = [pytest.mark.machine, pytest.mark.seconds_max(3600), pytest.mark.needs(QEMU, "ssh", f"{IMAGE}/recipe")]
+pytestmark = MARKS
 
-UNITS = "reeve-server reeve-agent"
 # A second user of the cluster. Bob has his own.
 AS_DAEMON = "setpriv --reuid daemon --regid daemon --clear-groups env -i -C / HOME=/nonexistent PATH=/usr/bin:/bin"
 MIB = 1 << 20
@@ -20,13 +18,7 @@ HOLD_MEMORY = "dd if=/dev/zero bs=90M count=1 | {{ head -c 1 >{0}; until [ -e {0
 
 @pytest.fixture(scope="module")
 def guest():
-    if not (packages := list(PACKAGES.glob("reeve_*_amd64.deb"))):
-        pytest.skip(f"{PACKAGES} has no Debian package for amd64")
-    guest = Guest()
-    guest.boot()
-    guest.put(packages[0], "/srv/reeve.deb")
-    guest.output(f"dpkg --install /srv/reeve.deb; systemctl enable --now {UNITS}; sync")
-    return guest
+    return boot_with_reeve()
 
 
 def problems(log):
