@@ -94,9 +94,7 @@ package enum LocalClusterNotice {
   /// Replaces the file ID in `JOB/TASK` by the job's ID, unless it lacks a part of that. Commands accept both.
   private static func selector(of task: String) -> String {
     let id = JobID(String(task.prefix { $0 != "/" }))
-    // See `JobID.fileID(serial:)`.
-    let isWhole = id.stem.count < 40 && id.stem != "job"
-    return (isWhole ? id.stem : id.text) + task.drop { $0 != "/" }
+    return (id.completeStem ?? id.text) + task.drop { $0 != "/" }
   }
 
   private static func pronoun(_ tasks: [String]) -> String { tasks.count == 1 ? "it" : "them" }

@@ -18,8 +18,15 @@ extension JobID {
 
   /// A name for the files of a job with this ID. No user can choose it as an ID.
   package func fileID(serial: UInt64) -> JobID {
-    JobID("\(text.isEmpty ? "job" : text.prefix(40))--\(serial)")
+    JobID("\(text.isEmpty ? Self.defaultStem : String(text.prefix(Self.stemLengthMax)))--\(serial)")
   }
+
+  private static let defaultStem = "job"
+  /// Leaves room for the serial within the length of an ID.
+  private static let stemLengthMax = 40
+
+  /// The ID from which a file ID was made. `nil`: the file ID may lack a part of it.
+  package var completeStem: String? { stem.count < Self.stemLengthMax && stem != Self.defaultStem ? stem : nil }
 
   /// Whether the text has the form of `fileID(serial:)`.
   package var isFileID: Bool { stem.utf8.count < text.utf8.count }
