@@ -135,7 +135,9 @@ import Testing
     #expect(cluster.count("solve") == 2)
   }
 
-  @Test(.slow, arguments: [false, true]) func `later tasks with GPUs delay no planned start`(isExclusive: Bool)
+  @Test(.slow, arguments: [false, true]) func `later tasks with GPUs delay no planned start`(
+    isExclusive: Bool
+  )
     throws
   {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 2 + NodeBlueprint(cpus: 4, gpus: 2) * 1)

@@ -26,7 +26,9 @@ extension JobID {
   private static let stemLengthMax = 40
 
   /// The ID from which a file ID was made. `nil`: the file ID may lack a part of it.
-  package var completeStem: String? { stem.count < Self.stemLengthMax && stem != Self.defaultStem ? stem : nil }
+  package var completeStem: String? {
+    stem.count < Self.stemLengthMax && stem != Self.defaultStem ? stem : nil
+  }
 
   /// Whether the text has the form of `fileID(serial:)`.
   package var isFileID: Bool { stem.utf8.count < text.utf8.count }

@@ -52,18 +52,31 @@ import Testing
 
   @Test(arguments: ["eve", "bob"])
   mutating func `a finished job counts against the user that needs more than its outcome`(owner: String) {
-    submitsArrays = true
+    report(PowerCutTests.before)
     submit("a", of: owner)
-    #expect(submit("waiting", bytes: 0, after: "\(owner)@a", DependencyKind(.succeeded, isEach: true)) == nil)
-    master.order(.cancel, "a")
+    #expect(submit("waiting", bytes: 0, after: "\(owner)@a") == nil)
+    master.order(.release, "a")
+    master.offer(.cores(4))
+    var end = master.end(1, .none)
+    end.epoch = PowerCutTests.before.unsynced.lowerBound
+    master.report { [end] in $0.ends = [end] }
+    report(PowerCutTests.cut)
     #expect(submit("b") == .denied)
     #expect(submit("c", of: "bob") == nil)
     #expect(master.core.violations().isEmpty)
   }
 
-  @Test mutating func `a finished job leaves although another one depends on it`() {
+  private mutating func report(_ writes: NodeWrites) {
+    var status = NodeStatus(number: 1, name: "n", state: .up, total: .cores(4))
+    status.writes = writes
+    master.report { [status] in $0.nodes = [status] }
+  }
+
+  @Test(arguments: [DependencyKind(.ended), DependencyKind(.ended, isEach: true)])
+  mutating func `a finished job leaves although another one depends on it`(kind: DependencyKind) {
+    submitsArrays = kind.isEach
     submit("a")
-    #expect(submit("waiting", bytes: 0, after: "eve@a") == nil)
+    #expect(submit("waiting", bytes: 0, after: "eve@a", kind) == nil)
     master.order(.cancel, "a")
     master.turn(.archived(isStored: true))
     #expect(submit("b") == nil)
