@@ -89,7 +89,6 @@ import Testing
     var demand = ShapeDemand(key: 1, resources: .cores(2), count: 1)
     demand.units = [CustomResourceAmount(gpuMillis: 1_000)]
     master.say(.demand([demand]), on: 12)
-    for node: NodeNumber in [1, 2, 3, 4] { master.reportNode(node, freeCores: 0) }
     let role = roles().first { $0.role.name == "other" }
     #expect(role?.blocked?.resources == ResourceSet(.cores(2), demand.units))
   }
