@@ -125,7 +125,8 @@ function stuckFinding({ job, explanation }) {
 
 function masterFindings({ storeFull, term, leaderStartTime, nodeCount }, masters, lostAddresses) {
   const finding = (title, cause, more) => ({ key: title, title, cause, href: '/cluster', isMinor: true, ...more });
-  const behind = ({ address, lag }) => finding(`Standby ${address} is behind`, `It lacks ${count(lag, 'write')}.`);
+  const behind = ({ address, lag, catchingUp }) =>
+    finding(`Standby ${address} is behind`, catchingUp ? 'It still reads the journal.' : `It lacks ${count(lag, 'write')}.`);
   const impaired = ({ address, leader, faults }) =>
     finding(`Master ${address} is impaired`, `Check its ${faults.join(' and ')}.`, { isMinor: !leader });
   const change = [named(masters[0]?.address), ' leads since ', time(leaderStartTime), '. The former leader has stopped.'];
@@ -136,7 +137,7 @@ function masterFindings({ storeFull, term, leaderStartTime, nodeCount }, masters
     masters.length === 1 && nodeCount > 1 && finding('No standby', 'If the leader dies, no tasks start until it returns.'),
     ...lostAddresses.map((address) => finding(`Master ${address} is lost`, 'Start it again.', { isMinor: false })),
     ...masters.filter(({ faults }) => faults?.length).map(impaired),
-    ...masters.filter(({ lag }) => lag > lagMax).map(behind),
+    ...masters.filter(({ lag, catchingUp }) => catchingUp || lag > lagMax).map(behind),
   ].filter(Boolean);
 }
 
