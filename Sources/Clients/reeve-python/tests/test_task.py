@@ -66,7 +66,7 @@ def test_requests(node: Node) -> None:
 def test_what_it_hands_to_others(node: Node) -> None:
     task.output(rows=1042, best=0.93)
     task.output({"best-score": "high"})
-    task.publish("tile-1.png", Path("tiles") / "2.png")
+    task.publish("./tile-1.png", Path("tiles") / "2.png")
     said = [[(value.name, value.value) for value in heard.outputs.values] for heard in node.heard[:2]]
     assert said == [[("rows", "1042"), ("best", "0.93")], [("best-score", "high")]]
     assert node.heard[2].publish.paths == ["tile-1.png", "tiles/2.png"]

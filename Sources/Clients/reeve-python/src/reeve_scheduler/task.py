@@ -48,7 +48,8 @@ def output(values: Mapping[str, object] | None = None, /, **more: object) -> Non
 
 def publish(*paths: str | os.PathLike[str]) -> None:
     """Publishes files of the sandbox as data of the job, before the task ends."""
-    _ask(task_pb2.TaskRequest(publish=task_pb2.PublishFiles(paths=[os.fspath(path) for path in paths])))
+    names = [os.fspath(path).removeprefix("./") for path in paths]
+    _ask(task_pb2.TaskRequest(publish=task_pb2.PublishFiles(paths=names)))
 
 
 def checkpoint() -> None:
