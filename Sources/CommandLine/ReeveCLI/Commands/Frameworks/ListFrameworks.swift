@@ -11,7 +11,7 @@ struct ListFrameworks: Command {
     commandName: "list",
     abstract: "List frameworks and their shares",
     discussion: """
-      `batch` is the built-in framework, which owns the queue. A share is the largest fraction of any \
+      `queue` is the built-in framework, which owns the queue. A share is the largest fraction of any \
       resource, such as CPUs or GPUs, that a framework has or is offered. REASON says why a framework gets \
       no more resources.
       """
