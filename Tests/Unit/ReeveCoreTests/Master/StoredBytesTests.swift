@@ -60,6 +60,8 @@ import Testing
     var end = master.end(1, .none)
     end.epoch = PowerCutTests.before.unsynced.lowerBound
     master.report { [end] in $0.ends = [end] }
+    // The master pauses between its reviews of finished jobs.
+    master.time += 1_000
     report(PowerCutTests.cut)
     #expect(submit("b") == .denied)
     #expect(submit("c", of: "bob") == nil)
