@@ -428,7 +428,9 @@ class TestOrdinaryImages(TaskTest):
         load = (
             "dd if=/dev/zero of=/disk/file bs=1M count=40 oflag=direct; dd if=/disk/file of=/dev/null bs=1M count=20 iflag=direct;"
             "sh -c 'ulimit -t 3; while :; do :; done';"
-            "for each in 1 2; do dd if=/dev/zero bs=100M count=1 | sleep 1000 & done; touch started; read -r line <barrier"
+            'for each in 1 2; do dd if=/dev/zero bs=100M count=1 | sleep 1000 & readers="$readers $!"; done;'
+            # Readers that are left with unread input would fail the task.
+            "touch started; read -r line <barrier; kill $readers; wait"
         )
         self.submit(load, "--mount", f"{disk}:/disk", "--memory", "1GiB")
         self.await_file()
