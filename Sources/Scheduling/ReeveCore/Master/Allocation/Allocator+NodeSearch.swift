@@ -47,7 +47,7 @@ extension Allocator {
     let untried =
       round.kind == .short ? try untriedNodes(among: fitting, for: request, cluster, queue) : fitting
     let allowed = cluster.allowedNodes(among: untried, for: request.shape, within: request.scope)
-    guard suffice(allowed, for: request, cluster) else { throw .noRoom }
+    guard cluster.suffice(allowed, for: request.shape) else { throw .noRoom }
     reviseGangPlans(cluster)
     // A request that the present claims already stop passes no other.
     let nodes = try admittingNodes(among: allowed, for: request, cluster)
@@ -77,7 +77,7 @@ extension Allocator {
       nodes[node] = false
       if reason == nil { reason = WaitReason(claims[node][index]) }
     }
-    guard let reason, !suffice(nodes, for: request, cluster) else { return nodes }
+    guard let reason, !cluster.suffice(nodes, for: request.shape) else { return nodes }
     if round.kind != .short { pass.releaseCountAtRefusal = pass.releaseCountAtRefusal ?? claims.releaseCount }
     throw reason
   }

@@ -82,11 +82,8 @@ extension Allocator {
     let span = timeNeed(of: request, cluster, queue, frameworks).span { span in
       var task = request.task
       task.boundWithStop = span
-      return suffice(
-        request.nodes.subtracting(claims.nodes(barring: task, at: round.now)),
-        for: request,
-        cluster
-      )
+      let openNodes = request.nodes.subtracting(claims.nodes(barring: task, at: round.now))
+      return cluster.suffice(openNodes, for: request.shape)
     }
     request.task.boundWithStop = span
     let barredNodes = claims.nodes(barring: request.task, at: round.now).intersection(request.nodes)
@@ -95,7 +92,7 @@ extension Allocator {
     // The tasks of an offer may reach their rack much later.
     barred.nodes.formUnion(barredNodes)
     barred.until = round.now + settings.offerExpiry
-    guard suffice(request.nodes, for: request, cluster) else {
+    guard cluster.suffice(request.nodes, for: request.shape) else {
       let claim = claims.deadline(for: request.task, on: node, ofSize: cluster.nodes.rooms[node].total)?.claim
       throw claim.map(WaitReason.init) ?? .noRoom
     }

@@ -17,7 +17,7 @@ extension Allocator {
       let readyCount =
         request.key.lane.map(queue.ready.count)
         ?? frameworks[request.key.framework].waitingCount(of: request.key)
-      guard readyCount > 0, suffice(request.nodes, for: request, cluster) else { continue }
+      guard readyCount > 0, cluster.suffice(request.nodes, for: request.shape) else { continue }
       let wantedCount = min(waitingCount(of: request, cluster, queue, frameworks), NodeCapacity.countMax)
       let allowedCount = plan(
         wantedCount,
@@ -131,7 +131,7 @@ extension Allocator {
     var task = request.task
     task.rank.priorityAgainstGPUs = priority(for: request, cluster, queue)
     let nodes = request.nodes.subtracting(claims.nodes(barring: task, at: round.now))
-    if !suffice(nodes, for: request, cluster) {
+    if !cluster.suffice(nodes, for: request.shape) {
       let user = cluster.state.jobs.user(of: request.job)
       let used = limitedUse(of: user, cluster, frameworks).dominantShare(of: cluster.total)
       guard used >= cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total) else { return }

@@ -32,6 +32,13 @@ extension Cluster {
   /// Whether the node has registered with its rack.
   func isUp(_ node: NodeNumber) -> Bool { racks[state.registry[node].rack].nodes[node]?.state == .up }
 
+  /// Whether some nodes are enough for one task of a shape.
+  func suffice(_ candidates: NodeBitset, for shape: ShapeNumber) -> Bool {
+    guard shapes.isGang(shape) else { return !candidates.isEmpty }
+    guard shapes[shape].sameRack else { return candidates.count >= shapes[shape].nodes }
+    return !nodes.domains(of: candidates.members(), for: shapes[shape]).isEmpty
+  }
+
   /// The number of the template that is sent to racks. Equal templates of an open job share one.
   mutating func sharedTemplate(_ jobTemplate: TemplateNumber, of job: JobNumber) -> TemplateNumber {
     guard state.jobs[job].isOfOpenJob else { return jobTemplate }

@@ -17,7 +17,8 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    guard suffice(suitability.suitableNodes(for: request.shape, in: cluster), for: request, cluster) else {
+    guard cluster.suffice(suitability.suitableNodes(for: request.shape, in: cluster), for: request.shape)
+    else {
       return
     }
     let victimRules = [
@@ -122,7 +123,7 @@ extension Allocator {
     for request: AllocationRequest,
     _ cluster: Cluster
   ) -> [GangRule.Option] {
-    guard suffice(nodes, for: request, cluster) else { return [] }
+    guard cluster.suffice(nodes, for: request.shape) else { return [] }
     let planned = claims.nodes(of: request.key)
     let own = Set(planned)
     var options: [GangRule.Option] = []
@@ -141,14 +142,5 @@ extension Allocator {
       options.append(option)
     }
     return options
-  }
-
-  /// Whether some nodes are enough for one task of a request.
-  func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: Cluster) -> Bool {
-    guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
-    guard cluster.shapes[request.shape].sameRack else {
-      return nodes.count >= cluster.shapes[request.shape].nodes
-    }
-    return !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty
   }
 }
