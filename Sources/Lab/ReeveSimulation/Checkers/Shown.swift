@@ -36,31 +36,37 @@ struct Shown: Checker {
   }
 
   private mutating func observe(_ progress: JobProgress, _ ledger: ReferenceLedger) -> [String] {
-    guard let job = ledger.jobs[progress.id] else { return ["job \(progress.id) is shown"] }
+    guard let id = ledger.parts[progress.number]?.spec.id, let job = ledger.jobs[id] else {
+      return ["job \(progress.id) is shown"]
+    }
+    // The ID of a framework passes to its next job.
+    if progress.id != id, !ledger.frameworkJobs.contains(id) {
+      return ["job \(id) is shown as \(progress.id)"]
+    }
     // Answers from before a new series may leave after it.
     guard job.seriesCount == 0 else { return [] }
     var violations: [String] = []
     for state in TaskState.allCases where state.isTerminal {
-      let durable = ledger.count(state, of: progress.id)
+      let durable = ledger.count(state, of: id)
       if progress.counts[state] > durable {
         violations.append(
-          "job \(progress.id) is shown with \(progress.counts[state]) \(state), \(durable) are durable"
+          "job \(id) is shown with \(progress.counts[state]) \(state), \(durable) are durable"
         )
       }
     }
     // Answers from before an addition may leave after it.
     if progress.counts.total > job.count || job.parts.count == 1 && progress.counts.total < job.count {
-      violations.append("job \(progress.id) is shown with \(progress)")
+      violations.append("job \(id) is shown with \(progress)")
     }
     if (progress.ended != .none) != (progress.counts.unfinished == 0 && !progress.isOpen) {
-      violations.append("job \(progress.id) is shown as ended with \(progress.counts)")
+      violations.append("job \(id) is shown as ended with \(progress.counts)")
     }
-    if progress.counts.ended < mostEnded[progress.id] ?? 0 {
+    if progress.counts.ended < mostEnded[id] ?? 0 {
       violations.append(
-        "of job \(progress.id) more had been shown to have ended than \(progress.counts.ended)"
+        "of job \(id) more had been shown to have ended than \(progress.counts.ended)"
       )
     }
-    mostEnded[progress.id] = max(mostEnded[progress.id] ?? 0, progress.counts.ended)
+    mostEnded[id] = max(mostEnded[id] ?? 0, progress.counts.ended)
     return violations
   }
 
