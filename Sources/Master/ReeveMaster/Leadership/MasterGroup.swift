@@ -134,7 +134,7 @@ package struct MasterGroup: Sendable {
       let storedMasters = await onThread { lease.masters() }
       if let latest = storedMasters.first(where: { $0.address == address }), latest.count >= target {
         // In an idle cluster, a standby can have all entries although it hangs.
-        if etcd != nil || latest.beats != standby.beats { return }
+        if latest.beats == 0 || latest.beats != standby.beats { return }
       }
       try? await Task.sleep(for: .milliseconds(100))
     }

@@ -24,7 +24,7 @@ package struct MasterRecord: Equatable, Sendable {
   package var host = ""
   /// Set only in etcd, because masters with common files have the same faults.
   package var faults: MasterFaults = []
-  /// Grows while a standby with common files works. In etcd, its lease shows that.
+  /// Grows while a standby works. 0: it doesn't count, as in etcd, where its lease shows that it works.
   package var beats: UInt64 = 0
   package var version = ReleaseVersion.current.description
 
