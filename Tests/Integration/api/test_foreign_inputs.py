@@ -56,3 +56,10 @@ def test_paths_can_start_with_a_dot_and_a_checkpoint_can_end_with_a_slash(cluste
       - {id: b, command: cat a, inputs: [./a], after: [a], checkpoint: {directory: ./state}}"""
     cluster.reeve("submit", "--wait", "-f", "-", input=job)
     assert "use a pattern" in cluster.try_reeve("submit", "--output=d/", "--", "true").stderr
+
+
+def test_values_in_paths_can_start_with_a_dot(cluster):
+    each_line = ["submit", "--wait", "--sandbox", "--each-line=-"]
+    write = ["--output=out/%{value}", "--output=%{value}", "--", "sh", "-c", "mkdir out; touch a out/a"]
+    cluster.reeve(*each_line, "--id=found", *write, input="./a\n")
+    cluster.reeve(*each_line, "--input=found:%{value}", "--input=found:out/%{value}", "--", "cat", "a", "out/a", input="./a\n")

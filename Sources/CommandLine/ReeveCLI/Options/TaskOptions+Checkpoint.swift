@@ -1,4 +1,3 @@
-import ReeveJobFile
 import ReeveModel
 
 extension TaskOptions {

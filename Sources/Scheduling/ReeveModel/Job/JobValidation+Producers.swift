@@ -19,7 +19,7 @@ extension JobSpec {
       let texts = templates[Int(taskTemplates[layout.entry(at: task)])][keyPath: names]
       guard !texts.isEmpty, !budget.isExhausted, budget.spend(on: texts) else { return [] }
       let own = placeholders(at: task, layout)
-      let expanded = own.expand(all: texts)
+      let expanded = own.expand(paths: texts)
       budget.spend(steps: own.steps)
       return budget.spend(on: expanded) ? expanded.compactMap(PathPattern.ownPath) : []
     }

@@ -167,7 +167,7 @@ package struct Placeholders: Sendable {
   /// - Throws: a refusal if a name is invalid.
   package func names(ofInputs inputs: [String], in fileID: JobID) throws(Refusal) -> [DataName] {
     var names: [DataName] = []
-    for text in expand(all: inputs.filter { PathPattern.text(ofInput: $0) == nil }) {
+    for text in expand(paths: inputs.filter { PathPattern.text(ofInput: $0) == nil }) {
       names.append(try DataName(parsing: text, of: fileID, field: "inputs"))
     }
     guard let bindingText else { return names }
@@ -188,6 +188,9 @@ package struct Placeholders: Sendable {
       return result
     }
   }
+
+  /// Replaces the placeholders in inputs or outputs. A value can start with `./`, as in the output of `find`.
+  package func expand(paths: [String]) -> [String] { expand(all: paths).map(DeclaredPath.file) }
 
   /// Replaces the placeholders in the values of variables, with the limit of `expand(all:)`.
   package func expand(variables: [TaskTemplate.Variable]) -> [TaskTemplate.Variable] {

@@ -2,7 +2,6 @@ import ArgumentParser
 import Foundation
 import ReeveClient
 import ReeveCommandClient
-import ReeveJobFile
 import ReeveModel
 import ReeveOutput
 

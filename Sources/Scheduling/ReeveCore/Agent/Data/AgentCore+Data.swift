@@ -201,7 +201,7 @@ extension AgentEffect.Spawn {
     paths.reserveCapacity(template.outputs.count)
     for text in template.outputs {
       // A colon in an inserted value names no data set.
-      let path = placeholders.expand(PathPattern.ownPath(of: text) ?? text)
+      let path = DeclaredPath.file(placeholders.expand(PathPattern.ownPath(of: text) ?? text))
       try DataName.validate(path: path, field: "outputs")
       paths.append(path)
     }

@@ -100,7 +100,7 @@ extension JobSpec {
     var expanded: [String] = []
     for taskIndex in 0..<layout.count {
       let words = templates[Int(taskTemplates[layout.entry(at: taskIndex)])].inputs
-      let paths = placeholders(at: taskIndex, layout).expand(all: words)
+      let paths = placeholders(at: taskIndex, layout).expand(paths: words)
       guard budget.spend(items: 1), budget.spend(on: paths) else { return inputs }
       expanded += paths
     }

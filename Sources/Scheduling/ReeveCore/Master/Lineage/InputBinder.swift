@@ -44,7 +44,7 @@ struct InputBinder {
     var budget = WorkBudget()
     defer { steps += budget.spent }
     do throws(Problem) {
-      let patterns = placeholders.expand(all: inputs.compactMap(PathPattern.text(ofInput:)))
+      let patterns = placeholders.expand(paths: inputs.compactMap(PathPattern.text(ofInput:)))
       let namedSet = patterns.isEmpty ? [] : Set(named)
       let matches = try paths(matching: patterns, for: taskIndex, in: job, state)
         .compactMap { try? DataName(set: fileID.text, path: $0) }.filter { !namedSet.contains($0) }

@@ -117,7 +117,7 @@ struct ProducerSearch {
     guard !declared.isEmpty, !budget.isExhausted, budget.spend(on: declared) else { return false }
     let job = state.jobs[state.jobs.job(of: task)]
     let placeholders = job.spec.placeholders(at: job.taskIndex(task), job.layout)
-    let paths = placeholders.expand(all: declared.compactMap(PathPattern.ownPath))
+    let paths = placeholders.expand(paths: declared.compactMap(PathPattern.ownPath))
     budget.spend(steps: placeholders.steps)
     return budget.spend(on: paths)
       && paths.contains { text in

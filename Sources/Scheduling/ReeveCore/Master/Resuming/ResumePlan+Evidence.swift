@@ -40,7 +40,7 @@ extension ResumePlan {
     guard !texts.isEmpty else { return [] }
     var placeholders = spec.placeholders(at: taskIndex, layout, values: values)
     placeholders.job = ownSet
-    return placeholders.expand(all: texts).filter { !Self.mentions(["%{"], in: [$0]) }
+    return placeholders.expand(paths: texts).filter { !Self.mentions(["%{"], in: [$0]) }
       .compactMap { try? DataName(parsing: $0, of: ownSet) }
   }
 
