@@ -7,7 +7,7 @@ import sys
 from unittest import mock
 
 import pytest
-from support import REPOSITORY
+from support import REPOSITORY, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--archive-after", "0"]
@@ -120,6 +120,14 @@ def test_a_failed_task_shows_its_results(api_cluster):
     job = api_cluster.reeve("submit", "-q", "--", "sh", "-c", "reeve task output loss=0.5; exit 3").strip()
     api_cluster.try_reeve("wait", job)
     assert [(row["state"], row["loss"]) for row in api_cluster.json("results", job)] == [("failed", "0.5")]
+
+
+def test_a_cancelled_task_shows_its_results(api_cluster):
+    job = api_cluster.reeve("submit", "-q", "--", "sh", "-c", "reeve task output loss=0.5; echo reported; sleep 600").strip()
+    wait_for("the report", lambda: "reported" in api_cluster.try_reeve("logs", job).stdout)
+    api_cluster.reeve("cancel", job)
+    api_cluster.try_reeve("wait", job)
+    assert [(row["state"], row["loss"]) for row in api_cluster.json("results", job)] == [("cancelled", "0.5")]
 
 
 def test_a_million_combinations_are_stored_as_their_axes(api_cluster):

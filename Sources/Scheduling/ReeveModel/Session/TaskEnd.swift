@@ -68,10 +68,10 @@ package struct TaskEnd: Hashable, Sendable {
     template.mayRunAgain && (reason.isEviction || reason.isNodeLoss && !exceedsLosses)
   }
 
-  /// Replaces the result by the reason of an earlier kill command. Outputs are dropped.
+  /// Replaces the result by the reason of an earlier kill command. Its files are dropped, but users still see its values.
   package mutating func override(by killReason: FailureReason) {
     reason = killReason
-    detail?.outputs = TaskOutputs()
+    detail?.outputs.removeFiles()
     if detail == Detail() { detail = nil }
   }
 
