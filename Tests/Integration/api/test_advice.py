@@ -129,6 +129,7 @@ def test_the_queue_says_that_its_forecast_is_old(cluster):
 def test_the_waiting_tasks_of_a_running_array_drop_their_constraint(cluster):
     job = submit(cluster, "--array 1-3%1 --constraint node!=absent")
     await_start(cluster, job)
+    assert "second command" in cluster.try_reeve("resize", job, "--drop-constraint=node", "--time=2h").stderr
     assert cluster.reeve("resize", job, "--drop-constraint=node") == "resized: 2 tasks\n"
     assert ["absent" in cluster.reeve("show", f"{job}.{index}") for index in (1, 2, 3)] == [True, False, False]
     cancel(cluster, job)

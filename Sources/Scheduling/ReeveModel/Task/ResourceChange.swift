@@ -58,6 +58,8 @@ package struct ResourceChange: Hashable, Sendable {
   package var affectsResources: Bool { self != ResourceChange(time: time) }
   /// Whether a setting changes that a running attempt must keep.
   package var affectsPlacement: Bool { gpuMillis != nil || nodes != nil || droppedConstraint != nil }
+  /// Whether a setting changes that a running attempt can get, too.
+  package var affectsAmounts: Bool { [cpuMillis, memory, disk, time].contains { $0 != nil } }
 
   /// Whether applying the change twice has another result than applying it once.
   package var isRelative: Bool {

@@ -49,7 +49,10 @@ extension UserCall {
       } catch {
         guard count > 0 || active.count > 1 else { throw error }
         let extent = " (task \(task.fullName); \(Amounts.count(count, "task")) changed before)"
-        throw Refusal(error.code, field: error.field, error.message + extent, hint: error.hint)
+        let hint =
+          count > 0 && change.isRelative
+          ? "give totals now, because a repeat would change those tasks twice" : error.hint
+        throw Refusal(error.code, field: error.field, error.message + extent, hint: hint)
       }
       if resources != nil, task.state == .running || count == 0 { count += 1 }
     }

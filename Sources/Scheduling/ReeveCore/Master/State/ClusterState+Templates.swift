@@ -80,19 +80,21 @@ extension ClusterState {
   }
 
   /// Leaves out the tasks that keep their GPUs, nodes and constraints: they run, or their lost attempt may be resumed.
-  /// - Throws: a refusal if no task is left.
+  /// - Throws: a refusal if no task is left, or if those tasks would miss a change that they could get.
   func unplaced(among tasks: [TaskRange], for change: ResourceChange) throws(Refusal) -> [TaskRange] {
     let placed =
       active.compactMap { $0.value.hasStarted || change.nodes != nil ? $0.key : nil }
       + retryStates.compactMap { $0.value.missing != nil && state(of: $0.key) == .queued ? $0.key : nil }
     let selected = placed.filter(tasks.distinct.hasTask).sorted()
     let others = tasks.subtracting(jobs.ranges(ofSorted: selected))
-    if let task = selected.first, others.isEmpty {
+    if let task = selected.first, others.isEmpty || change.affectsAmounts {
       throw Refusal(
         .conflict,
         field: "task",
         "task \(fullName(of: task)) may be running, so it keeps its GPUs, nodes and constraints",
-        hint: "name a waiting task, or cancel it and use `reeve retry --cancelled` with the same options"
+        hint: others.isEmpty
+          ? "name a waiting task, or cancel it and use `reeve retry --cancelled` with the same options"
+          : "change these for the waiting tasks first, and the rest in a second command"
       )
     }
     return others
