@@ -29,6 +29,17 @@ import Testing
     #expect(returned(at: 250) == [2, 3])
   }
 
+  @Test(arguments: [(-1, [2, 3, 5]), (0, [2, 3])] as [(Int32, [AttemptID])])
+  mutating func `a blocked launch returns with stalled ones only if it is less urgent`(
+    priority: Int32,
+    expected: [AttemptID]
+  ) {
+    var batch = LaunchBatch.of([4, 5], as: 1, carrying: [oneCore])
+    for i in batch.launches.indices { batch.launches[i].priority = priority }
+    story.at(10, .masterOrdered(1, .launch(2, batch)))
+    #expect(returned(at: 250) == expected)
+  }
+
   @Test mutating func `without a master the backlog stays, and it returns after the next registration`() {
     story.at(10, .masterDisconnected(1))
     story.at(2_400)

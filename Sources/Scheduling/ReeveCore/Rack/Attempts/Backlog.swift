@@ -122,20 +122,27 @@ package struct Backlog: Sendable {
   mutating func noteStart(ofLaunch sequence: UInt64) { lastStarted = max(lastStarted, sequence) }
 
   /// The indices in `RackAttempts` of the launches in stalled queues. The caller must remove them.
+  ///
+  /// Less urgent queues that are blocked count, too. Otherwise they would get the next free resources.
   mutating func stalled(at now: Instant) -> [Int] {
     guard let dueAt = nextStallCheck, dueAt <= now else { return [] }
     defer { lastStarted = 0 }
     nextStallCheck = nil
-    var stalledQueues: [Int] = []
-    for queue in queues {
-      guard let since = queue.blockedSince, let first = queue.firstSequence else { continue }
-      if since + (first < lastStarted ? Self.passedAfter : Self.stalledAfter) <= now {
-        stalledQueues += queue.indices
+    let blocked = queues.compactMap { queue -> (queue: ShapeQueue, priority: UInt64, isStalled: Bool)? in
+      guard let since = queue.blockedSince, let first = queue.firstSequence else { return nil }
+      let patience = first < lastStarted ? Self.passedAfter : Self.stalledAfter
+      return (queue, RackAttempts.priority(inSequence: first), since + patience <= now)
+    }
+    let mostUrgent = blocked.filter(\.isStalled).map(\.priority).min() ?? .max
+    var indices: [Int] = []
+    for (queue, priority, isStalled) in blocked {
+      if isStalled || priority > mostUrgent {
+        indices += queue.indices
       } else {
         nextStallCheck = now + Self.passedAfter
       }
     }
-    return stalledQueues
+    return indices
   }
 
   private func queues(of shape: RackShape) -> [Int] {
