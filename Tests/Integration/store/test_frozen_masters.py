@@ -44,3 +44,13 @@ def test_a_standby_is_promoted_only_if_it_catches_up(cluster, is_idle):
     assert cluster.server.poll() is None
     cluster.standby.send_signal(signal.SIGCONT)
     assert "is now the leader" in cluster.reeve("masters", "promote", "--connect-timeout=2m")
+
+
+@pytest.mark.parametrize("hanging", ["b", "c"])
+def test_the_default_successor_is_the_standby_that_works(cluster, hanging):
+    cluster.addresses["c"] = free_address()
+    standbys = {"b": cluster.standby, "c": cluster.start("c", "reeve", "master", "--data", "a", "--address", cluster.addresses["c"])}
+    wait_for("both standbys", lambda: [each.get("behind") for each in cluster.json("masters")] == [0, 0, 0])
+    standbys.pop(hanging).send_signal(signal.SIGSTOP)
+    (working,) = standbys
+    assert cluster.addresses[working] in cluster.reeve("masters", "promote", "--connect-timeout=2m")
