@@ -72,6 +72,14 @@ package struct OutputFiles: Hashable, Sendable {
           hint: "use a shorter path"
         )
       }
+      if file.hasPrefix("~/") || file.hasPrefix("$HOME/") {
+        throw Refusal(
+          .invalid,
+          field: field,
+          "\(file.prefix { $0 != "/" }) in the path \(file.quoted) isn't expanded",
+          hint: "write the whole path"
+        )
+      }
       try refuseNUL(file, noun: "path", field: field)
       if let placeholder = Self.placeholder(
         in: file,

@@ -81,7 +81,9 @@ extension TaskTemplate {
         .invalid,
         field: field,
         "directory \(directory.quoted) isn't an absolute path",
-        hint: "start it with '/', or leave it out to use the task's sandbox"
+        hint: directory.hasPrefix("~") || directory.hasPrefix("$")
+          ? "write the whole path, because ~ and variables aren't expanded"
+          : "start it with '/', or leave it out to use the task's sandbox"
       )
     }
     if directory.utf8.count > Limits.pathBytes {

@@ -121,8 +121,13 @@ import Testing
     try passes { $0.priority = 1_000_000 }
   }
 
+  @Test(arguments: ["~/out", "$HOME/out"]) func `paths that need a shell are rejected`(path: String) throws {
+    #expect(try refusal { $0.directory = path }?.hint.hasPrefix("write the whole path") == true)
+    #expect(try refusal { $0.outputFiles.stdout = path }?.hint == "write the whole path")
+  }
+
   @Test func `a directory is an absolute path`() throws {
-    for path in ["", "out", "./out", "~"] {
+    for path in ["", "out", "./out"] {
       #expect(
         try refusal { $0.directory = path }
           == Refusal(
