@@ -44,7 +44,7 @@ extension ClusterTests.ParallelTests {
           """
         )
         let expected = """
-          nothing to retry: no selected task has failed
+          nothing to retry: no selected task has failed, or its dependency needs a retry first
 
           running again: 3 tasks (same command and settings)
           j/a.1 j/b.1 j/c

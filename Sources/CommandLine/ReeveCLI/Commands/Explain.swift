@@ -41,7 +41,6 @@ struct Explain: Command {
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
       let selector = try await selector.resolve(client)
-      self.selector.noticeSkippedArchive()
       let job = try await client.wholeJobs([selector])?.first
       if let job, let failure = job.frameworkFailure {
         explain(failure, ofFrameworkIn: job)

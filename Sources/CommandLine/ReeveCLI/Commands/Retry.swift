@@ -46,7 +46,7 @@ struct Retry: Command {
     let status = try await selection.execute(
       command,
       output,
-      nothing: "nothing to retry: no selected task has failed"
+      nothing: "nothing to retry: no selected task has failed, or its dependency needs a retry first"
     ) {
       "running again: \($0) (same command\(request.change.isEmpty ? " and settings" : ", new resources"))"
     }

@@ -17,8 +17,7 @@ struct ShowUsage: Command {
         reeve usage --by label=team --since 7d  Each team in the last week
         reeve usage nightly                     Compare a job's requests and use
 
-      An attempt counts when it ends. Failed, lost and preempted attempts are wasted. A period consists of \
-      whole days in UTC.
+      Failed, lost and preempted attempts are wasted. A period consists of whole days in UTC.
       """
   )
 

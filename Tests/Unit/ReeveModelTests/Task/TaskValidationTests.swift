@@ -122,8 +122,8 @@ import Testing
   }
 
   @Test(arguments: ["~/out", "$HOME/out"]) func `paths that need a shell are rejected`(path: String) throws {
-    #expect(try refusal { $0.directory = path }?.hint.hasPrefix("write the whole path") == true)
-    #expect(try refusal { $0.outputFiles.stdout = path }?.hint == "write the whole path")
+    #expect(try refusal { $0.directory = path }.hint.hasPrefix("write the whole path"))
+    #expect(try refusal { $0.outputFiles.stdout = path }.hint == "write the whole path")
   }
 
   @Test func `a directory is an absolute path`() throws {
