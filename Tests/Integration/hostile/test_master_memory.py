@@ -18,28 +18,39 @@ def eve(site):
 def large_job(user):
     """A held job of 600 KB, which the archive can only halve."""
     tasks = [{"command": ["true", os.urandom(50_000).hex()]} for _ in range(6)]
-    return user.write("large.json", {"hold": True, "tasks": [*tasks, {"id": "pair", "array": "1-2", "command": ["true"]}]})
+    return user.write("large.json", {"hold": True, "tasks": [*tasks, {"id": "pair", "array": "1-2", "outputs": ["%{index}"], "command": ["true"]}]})
 
 
-def keep_in_memory(job, user):
-    """Submits a job that needs the state of single tasks of another one, unless these complete."""
-    after = [{"job": job, "task": "pair", "each": True}]
-    tasks = [{"id": "waits", "array": "1-2", "after": after, "command": ["true"]}, {"id": "stays", "command": ["true"]}]
+def submit_held(user, *tasks):
     return user.submit("-f", user.write("waiter.json", {"hold": True, "tasks": tasks}))
 
 
+def stored_bytes(user, name):
+    return user.json("users", "show", name)["stored"]
+
+
 def test_a_finished_job_counts_against_the_user_that_keeps_it_in_memory(site, eve):
-    site.reeve("users", "set", "daemon", "--max-stored", "1MiB")
     with site.attack("finished-jobs"):
-        for owner in eve, site.bob:
-            job = owner.submit("-f", large_job(owner))
-            waiting = keep_in_memory(job, eve)
-            owner.reeve("cancel", job)
-            wait_for("the charge", lambda: eve.json("users", "show", "nobody")["stored"] > 400_000)
-            assert "--max-stored" in eve.try_reeve("submit", "-f", large_job(eve)).stderr
-            site.bob.reeve("cancel", site.bob.submit("-f", large_job(site.bob)))
-            eve.reeve("cancel", waiting)
-            wait_for("the move", lambda: eve.json("users", "show", "nobody")["stored"] == 0)
+        job = eve.submit("-f", large_job(eve))
+        reader = submit_held(eve, {"after": [{"job": job, "when": "ended"}], "inputs": [f"{job}:1"], "command": ["true"]})
+        eve.reeve("cancel", job)
+        wait_for("the charge", lambda: stored_bytes(eve, "nobody") > 400_000)
+        assert "--max-stored" in eve.try_reeve("submit", "-f", large_job(eve)).stderr
+        site.bob.reeve("cancel", site.bob.submit("-f", large_job(site.bob)))
+        eve.reeve("cancel", reader)
+        wait_for("the move", lambda: stored_bytes(eve, "nobody") == 0)
+
+
+def test_a_dependency_keeps_no_job_of_another_user_in_memory(site, eve):
+    site.reeve("users", "set", "daemon", "--max-stored", "1MiB")
+    with site.attack("foreign-jobs"):
+        job = site.bob.submit("-f", large_job(site.bob))
+        after = [{"job": job, "task": "pair", "each": True}]
+        waiter = submit_held(eve, {"array": "1-2", "after": after, "command": ["true"]}, {"id": "stays", "command": ["true"]})
+        site.bob.reeve("cancel", job)
+        site.bob.reeve("cancel", site.bob.submit("-f", large_job(site.bob)))
+        assert stored_bytes(eve, "nobody") < 400_000
+        eve.reeve("cancel", waiter)
 
 
 @pytest.mark.long
