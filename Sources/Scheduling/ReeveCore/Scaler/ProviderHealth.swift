@@ -32,6 +32,8 @@ struct ProviderHealth: Sendable {
   /// Failed orders since the last node joined.
   private var failedOrderCount = 0
   private var listedAt: Instant?
+  /// When the last successful list began.
+  private var knownAt: Instant?
   private var stoppedAt: Instant?
   /// The provider is asked often until this time, because a change is expected.
   private var watchedUntil = Instant(microseconds: .min)
@@ -54,6 +56,11 @@ struct ProviderHealth: Sendable {
 
   /// Whether a new order must wait for an open call.
   var isBusy: Bool { startingSince != nil || !hasAnswered }
+
+  /// Whether the last successful list may lack machines of a closed order.
+  ///
+  /// A provider that has never worked doesn't count, so that its pool can be removed.
+  var mayMissMachines: Bool { knownAt.map { $0 < machinesMayAppearUntil } ?? false }
 
   /// Whether a new order has waited too long for an open call.
   func isSlow(at now: Instant) -> Bool {
@@ -97,12 +104,13 @@ struct ProviderHealth: Sendable {
   }
 
   mutating func noteList(_ result: Result<[ListedMachine], ProviderFailure>, at now: Instant) {
-    listingSince = nil
+    defer { listingSince = nil }
     listedAt = now
     hasAnswered = true
     switch result {
     case .success(let machines):
       listing = machines
+      knownAt = listingSince
       listFailure = nil
       queueReasons = Dictionary(machines.filter { $0.state == .queued }.map { ($0.id, $0.reason) }) { $1 }
     case .failure(let failure): listFailure = failure
@@ -128,6 +136,7 @@ struct ProviderHealth: Sendable {
   func nextList(isChanging: Bool, at now: Instant) -> Instant {
     guard let listedAt else { return now }
     guard listFailure == nil else { return listedAt + Self.repeatInterval }
-    return listedAt + (isChanging || now < watchedUntil ? Self.shortInterval : Self.longInterval)
+    let expectsChange = isChanging || mayMissMachines || now < watchedUntil
+    return listedAt + (expectsChange ? Self.shortInterval : Self.longInterval)
   }
 }

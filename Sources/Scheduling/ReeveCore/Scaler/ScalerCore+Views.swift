@@ -35,12 +35,10 @@ extension ScalerCore {
   private func removalSentence(of pool: String, at now: Instant) -> String {
     let start = "Pool \(pool.quoted) is being removed."
     let health = providers[pool] ?? ProviderHealth()
-    if table.size(of: pool) > 0 {
-      let failure = health.listFailure.map { " It can't list them: \($0.message)." } ?? ""
-      return "\(start) Its machines stop when they are idle.\(failure)"
-    }
+    let failure = health.listFailure.map { " It can't list its machines: \($0.message)." } ?? ""
+    if table.size(of: pool) > 0 { return "\(start) Its machines stop when they are idle.\(failure)" }
     guard now < health.machinesMayAppearUntil else {
-      return "\(start) It waits for the last answer of its provider."
+      return "\(start) It waits for the last answer of its provider.\(failure)"
     }
     let wait = Self.text(health.machinesMayAppearUntil - now + .microseconds(999_999))
     return "\(start) It stays for another \(wait), to stop machines that an unfinished order may still start."

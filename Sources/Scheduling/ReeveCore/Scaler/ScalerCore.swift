@@ -140,7 +140,7 @@ package struct ScalerCore: Core {
   {
     let name = record.pool.name
     guard record.isRemoved, table.size(of: name) == 0, let health = providers[name], !health.isBusy,
-      health.machinesMayAppearUntil <= now
+      health.machinesMayAppearUntil <= now, !health.mayMissMachines
     else { return false }
     self.record(.poolDeleted(name), into: &effects)
     providers[name] = nil

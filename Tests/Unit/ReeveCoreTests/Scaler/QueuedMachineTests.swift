@@ -110,6 +110,21 @@ import Testing
     #expect(scaler.view == nil)
   }
 
+  @Test mutating func `a removed pool stays until its provider lists the machines of its last order`() {
+    scaler = ScalerStory(.named("a"))
+    scaler.demand(1)
+    scaler.listings["a"] = .failure(ProviderFailure(.failed, "timeout"))
+    scaler.reply(.started(pool: "a", key: "1-1", .success(1)))
+    var record = PoolRecord(.named("a"))
+    record.isRemoved = true
+    scaler.change(.poolSet(record))
+    scaler.wait(120)
+    #expect(scaler.view?.sentence.hasSuffix("It can't list its machines: timeout.") == true)
+    scaler.list("m")
+    scaler.wait(10)
+    #expect(scaler.calls.first == "a: stop m")
+  }
+
   /// A node that never had enough time shows that the pool's settings are wrong. A new one wouldn't help.
   @Test(arguments: [true, false])
   mutating func `an idle node that has become too old is replaced at once`(hadEnough: Bool) {
