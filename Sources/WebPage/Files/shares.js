@@ -80,7 +80,7 @@ function usageCard(rows) {
     percent(total.idleGpuSeconds, total.usedGpuSeconds + total.idleGpuSeconds),
   ];
   const heads = ['User', '#CPU hours', '#Used', '#Wasted', '#GiB hours', '#GPU hours', '#GPUs idle'];
-  return rows.length > 0 && card('Accounting', h('p.quiet', 'Ended attempts of the last 30 days.'), table(heads, rows.map(cells)));
+  return rows.length > 0 && card('Accounting', h('p.quiet', 'The last 30 days. Measured use follows when an attempt ends.'), table(heads, rows.map(cells)));
 }
 
 function nameCell(name, isChosen, note) {

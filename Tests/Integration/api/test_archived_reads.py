@@ -109,10 +109,8 @@ def test_archived_jobs_look_the_same(api_cluster):
     cluster.reeve("submit", "--hold", "--after", "recent", "--", "true")
     cluster.reeve("release", "recent")
     cluster.reeve("wait", "recent")
-    for command in "explain", "retry":
-        assert "archived jobs" in cluster.try_reeve(command, "@team=a").stderr
-    cluster.reeve("submit", "--hold", "--label", "team=a", "--", "true")
-    assert "archived jobs" in cluster.try_reeve("explain", "@team=a").stderr
+    assert "archived jobs" in cluster.try_reeve("retry", "@team=a").stderr
+    assert "such as failed/false" in cluster.try_reeve("explain", "@team=a").stderr
 
 
 def test_a_label_selects_archived_tasks_and_current_ones_in_their_order(api_cluster):

@@ -60,7 +60,7 @@ def test_shares_list_waiting_users_and_no_unused_features(browser):
     browser.open("/shares")
     browser.see("dana", ".users")
     assert browser.run(TEXTS, ".users tbody th") == ["bob", "ada", "cy", "dana"]
-    assert browser.run(TEXTS, ".shares h2") == ["Users"]
+    assert browser.run(TEXTS, ".shares h2") == ["Users", "Accounting"]
     browser.check("busy-shares")
 
 

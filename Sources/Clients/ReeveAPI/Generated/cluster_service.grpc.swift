@@ -578,7 +578,8 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+        /// > Returns the resources that attempts requested, used and wasted, by user, role or label. A running attempt counts
+        /// > only with its requests so far.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_GetUsageRequest` message.
@@ -1390,7 +1391,8 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+        /// > Returns the resources that attempts requested, used and wasted, by user, role or label. A running attempt counts
+        /// > only with its requests so far.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_GetUsageRequest` message.
@@ -2458,7 +2460,8 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+    /// > Returns the resources that attempts requested, used and wasted, by user, role or label. A running attempt counts
+    /// > only with its requests so far.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_GetUsageRequest` message.
@@ -3406,7 +3409,8 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+    /// > Returns the resources that attempts requested, used and wasted, by user, role or label. A running attempt counts
+    /// > only with its requests so far.
     ///
     /// - Parameters:
     ///   - message: request message to send.

@@ -427,7 +427,7 @@ public nonisolated struct Reeve_Api_V1_Mount: Sendable {
   public init() {}
 }
 
-/// Sums over ended attempts. Each resource of an attempt is multiplied by its run time.
+/// Sums over attempts. Each resource of an attempt is multiplied by its run time.
 public nonisolated struct Reeve_Api_V1_UsageSum: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
