@@ -99,7 +99,6 @@ def test_the_confirmation_warns_of_an_incomplete_backup():
     cluster = upgraded(MixedCluster("files"))
     with contextlib.closing(sqlite3.connect(cluster.archive("m1"), PATIENCE_SECONDS, isolation_level=None)) as database:
         database.execute("UPDATE status SET is_complete = 0")
-    cluster.install(NEW, *cluster.commands)
     ended = cluster.confirm()
     assert ended.returncode == 0 and "old jobs may be missing" in ended.stderr
 
