@@ -148,25 +148,34 @@ extension ClusterClient {
     }
   }
 
-  /// Makes a standby master the leader. `nil`: the healthiest one that is least behind.
+  /// Makes a standby master the leader. `nil`: the healthiest one that is least behind, and works.
   /// - Returns: Its address, once it leads.
   @concurrent package func promote(_ address: String?) async throws -> String {
     // Always names the successor, so that the call can be repeated if the old leader exits before its answer.
-    let healthiest = try await masters().dropFirst().min {
+    let standbys = try await masters().dropFirst().sorted {
       (MasterFaults(names: $0.faults), $0.catchingUp ? .max : $0.lag) < (
         MasterFaults(names: $1.faults), $1.catchingUp ? .max : $1.lag
       )
     }
-    let wanted = address ?? healthiest?.address ?? ""
-    let successor = try await change {
-      try await $0.cluster.promoteMaster(.with { $0.address = wanted }, options: $0.options).address
-    }
+    let successor = try await handOver(toFirstOf: address.map { [$0] } ?? standbys.map(\.address))
     let deadline = ContinuousClock.now + OutagePolicy.usualLimit * 3
     while ContinuousClock.now < deadline {
       if (try? await masters())?.first?.address == successor { return successor }
       try await Task.sleep(for: .milliseconds(20))
     }
     throw Refusal(.unavailable, "\(successor) hasn't taken over in time", hint: "check `reeve masters`")
+  }
+
+  /// Tries one standby after the other, because only the leader's attempt shows that one hangs.
+  @concurrent private func handOver(toFirstOf addresses: [String]) async throws -> String {
+    let wanted = addresses.first ?? ""
+    do {
+      return try await change {
+        try await $0.cluster.promoteMaster(.with { $0.address = wanted }, options: $0.options).address
+      }
+    } catch let refusal as Refusal where refusal.field == "address" && addresses.count > 1 {
+      return try await handOver(toFirstOf: Array(addresses.dropFirst()))
+    }
   }
 }
 
