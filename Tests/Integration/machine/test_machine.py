@@ -196,7 +196,8 @@ def test_the_cluster_of_a_user_limits_tasks_and_warns_of_the_logout(guest, bob):
     assert re.search(r"/user@\d+\.service/.*/reeve-up-\w+\.scope", bob("cat /proc/$(cat .local/state/reeve/up.lock)/cgroup"))
     assert re.search(r"/user@\d+\.service/.*/reeve-tasks-\w+\.scope/", bob("reeve run -n -- cat /proc/self/cgroup"))
     assert "out of memory" in bob("reeve run -n --memory 32MiB -- dd if=/dev/zero of=/dev/null bs=90M count=1 || true").replace("-", " ")
-    assert not problems(bob("cd .local/state/reeve; cat log/*.log agent/*/spawn.log"))
+    # The guest's Podman belongs to root.
+    assert not problems(bob("cd .local/state/reeve; cat log/*.log agent/*/spawn.log | grep -v 'not available driver=podman'"))
     bob("reeve submit -q --id left -- sh -c '[ -e left ] && exit; touch left; sleep 9999'; until [ -e left ]; do sleep 1; done")
     guest.log_out("bob")
     guest.wait_until("! pgrep -u bob")
