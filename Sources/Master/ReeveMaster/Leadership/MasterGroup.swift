@@ -85,15 +85,17 @@ package struct MasterGroup: Sendable {
     return masterAddresses.map(\.reachable)
   }
 
-  /// Transfers the leadership to a standby. An empty address: to the healthiest one that catches up first.
+  /// Transfers the leadership to a standby. An empty address: to the healthiest one that is least behind.
   /// - Returns: The address of the next leader.
   func promote(_ address: String) async throws(Refusal) -> String {
     let masterRecords = await records()
     let standbys = masterRecords.dropFirst()
     guard address.isEmpty || address != masterRecords.first?.address else { return address }
-    let bestHealth = standbys.map(\.faults).min()
-    let candidates = standbys.filter { address.isEmpty ? $0.faults == bestHealth : $0.address == address }
-    guard var successor = candidates.max(by: { $0.count < $1.count }) else {
+    let successor =
+      address.isEmpty
+      ? standbys.max { ($1.faults, $0.count) < ($0.faults, $1.count) }
+      : standbys.first { $0.address == address }
+    guard let successor else {
       let standbyList = standbys.map(\.address).joined(separator: ", ")
       throw Refusal(
         .notFound,
@@ -114,9 +116,9 @@ package struct MasterGroup: Sendable {
         hint: "wait until `reeve masters` shows it as healthy, or promote another one"
       )
     }
-    if !successor.faults.contains(.journal) { successor = try await awaitCatchUp(ofAny: candidates) }
+    if !successor.faults.contains(.journal) { try await awaitCatchUp(of: successor) }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
-    FileThreads.newQueue().asyncAfter(deadline: .now() + Self.answerTime) { [successor] in
+    FileThreads.newQueue().asyncAfter(deadline: .now() + Self.answerTime) {
       lease.handOver(to: successor.address)
       kill(getpid(), SIGTERM)
     }
@@ -124,23 +126,22 @@ package struct MasterGroup: Sendable {
   }
 
   /// Waits until a standby has read the entries so far. One that hangs would leave the cluster without a leader.
-  private func awaitCatchUp(ofAny standbys: [MasterRecord]) async throws(Refusal) -> MasterRecord {
+  private func awaitCatchUp(of standby: MasterRecord) async throws(Refusal) {
+    let address = standby.address
     let target = position()
     let deadline = ContinuousClock.now + Self.catchUpTime
     while ContinuousClock.now < deadline, !Task.isCancelled {
       let storedMasters = await onThread { lease.masters() }
-      for standby in standbys {
-        guard let latest = storedMasters.first(where: { $0.address == standby.address }) else { continue }
+      if let latest = storedMasters.first(where: { $0.address == address }), latest.count >= target {
         // In an idle cluster, a standby can have all entries although it hangs.
-        let isWorking = latest.beats == 0 || latest.beats != standby.beats
-        if isWorking, latest.count >= target { return standby }
+        if latest.beats == 0 || latest.beats != standby.beats { return }
       }
       try? await Task.sleep(for: .milliseconds(100))
     }
     throw Refusal(
       .unavailable,
       field: "address",
-      "the standby at \(standbys.map(\.address).joined(separator: " and at ")) stays behind the leader, or hangs",
+      "the standby at \(address) stays behind the leader, or hangs",
       hint: "check its process and its log, or promote another one"
     )
   }
