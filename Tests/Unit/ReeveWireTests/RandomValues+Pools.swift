@@ -36,6 +36,7 @@ extension RandomValues {
   private mutating func poolRecord() -> PoolRecord {
     var record = PoolRecord(machinePool())
     record.isRemoved = bool()
+    record.hasOrdered = bool()
     record.machineTime = span()
     record.cost = price()
     record.interruptions = Int(u32())

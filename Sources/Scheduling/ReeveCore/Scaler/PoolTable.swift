@@ -127,14 +127,19 @@ package struct PoolTable: Equatable, Sendable {
     case .limitSet(let newLimit):
       if newLimit.since != limit.since { formerTime = .zero }
       limit = newLimit
-    case .orderSet(let machineOrder):
-      let index = orders.firstIndex { $0.key == machineOrder.key }
-      if let index { orders[index] = machineOrder } else { orders.append(machineOrder) }
+    case .orderSet(let machineOrder): set(machineOrder)
     case .orderClosed(let key): orders.removeAll { $0.key == key }
     case .machineSet(let machine): machines[machine.pool, default: [:]][machine.id] = machine
     case .machineGone(let pool, let id, let wall): remove(id, of: pool, at: wall)
     case .filesReleased: break
     }
+  }
+
+  private mutating func set(_ machineOrder: MachineOrder) {
+    let index = orders.firstIndex { $0.key == machineOrder.key }
+    if let index { orders[index] = machineOrder } else { orders.append(machineOrder) }
+    guard let poolIndex = records.firstIndex(where: { $0.pool.name == machineOrder.pool }) else { return }
+    records[poolIndex].hasOrdered = true
   }
 
   private mutating func remove(_ id: String, of pool: String, at wall: WallTime) {

@@ -33,7 +33,7 @@ struct ProviderHealth: Sendable {
   private var failedOrderCount = 0
   private var listedAt: Instant?
   /// When the last successful list began.
-  private var knownAt: Instant?
+  private var knownAt = Instant(microseconds: .min)
   private var stoppedAt: Instant?
   /// The provider is asked often until this time, because a change is expected.
   private var watchedUntil = Instant(microseconds: .min)
@@ -58,9 +58,7 @@ struct ProviderHealth: Sendable {
   var isBusy: Bool { startingSince != nil || !hasAnswered }
 
   /// Whether the last successful list may lack machines of a closed order.
-  ///
-  /// A provider that has never worked doesn't count, so that its pool can be removed.
-  var mayMissMachines: Bool { knownAt.map { $0 < machinesMayAppearUntil } ?? false }
+  var mayMissMachines: Bool { knownAt < machinesMayAppearUntil }
 
   /// Whether a new order has waited too long for an open call.
   func isSlow(at now: Instant) -> Bool {
@@ -110,7 +108,7 @@ struct ProviderHealth: Sendable {
     switch result {
     case .success(let machines):
       listing = machines
-      knownAt = listingSince
+      knownAt = listingSince ?? knownAt
       listFailure = nil
       queueReasons = Dictionary(machines.filter { $0.state == .queued }.map { ($0.id, $0.reason) }) { $1 }
     case .failure(let failure): listFailure = failure

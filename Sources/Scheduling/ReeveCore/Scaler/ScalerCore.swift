@@ -29,8 +29,8 @@ package struct ScalerCore: Core {
     case .leading(let term, let table):
       self.term = term
       self.table = table
-      // The last leader may have closed an order of a removed pool whose machines aren't listed yet.
-      for record in table.records where record.isRemoved {
+      // The last leader may have closed an order whose machines aren't listed yet.
+      for record in table.records where record.hasOrdered {
         providers[record.pool.name, default: ProviderHealth()].expectLateMachines(from: now.boot)
       }
     case .changed(let change):
@@ -71,7 +71,7 @@ package struct ScalerCore: Core {
       closeOrders(of: record, at: now.boot, into: &effects)
     }
     grow(for: demands, beside: observation.nodes, at: now, into: &effects)
-    for record in table.records where !delete(record, at: now.boot, into: &effects) {
+    for record in table.records where !delete(record, into: &effects) {
       callProvider(of: record.pool, at: now.boot, into: &effects)
     }
   }
@@ -135,12 +135,10 @@ package struct ScalerCore: Core {
   }
 
   /// Deletes a removed pool whose machines are gone.
-  private mutating func delete(_ record: PoolRecord, at now: Instant, into effects: inout [ScalerEffect])
-    -> Bool
-  {
+  private mutating func delete(_ record: PoolRecord, into effects: inout [ScalerEffect]) -> Bool {
     let name = record.pool.name
     guard record.isRemoved, table.size(of: name) == 0, let health = providers[name], !health.isBusy,
-      health.machinesMayAppearUntil <= now, !health.mayMissMachines
+      !health.mayMissMachines
     else { return false }
     self.record(.poolDeleted(name), into: &effects)
     providers[name] = nil

@@ -22,6 +22,8 @@ package struct PoolRecord: Hashable, Sendable {
   package var pool: MachinePool
   /// An operator has removed the pool. It stays until its machines are gone.
   package var isRemoved = false
+  /// Whether machines were ever ordered. If not, the pool can be deleted although its provider doesn't work.
+  package var hasOrdered = false
   package var machineTime = TimeSpan.zero
   /// Each machine counts with the price at its end.
   package var cost = 0.0

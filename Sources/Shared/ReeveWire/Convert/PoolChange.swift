@@ -84,6 +84,7 @@ extension Reeve_V1_PoolRecord {
     self.init()
     pool = Reeve_V1_MachinePool(record.pool)
     removed = record.isRemoved
+    ordered = record.hasOrdered
     machineMicros = record.machineTime.microseconds
     cost = record.cost
     interruptions = UInt32(clamping: record.interruptions)
@@ -94,6 +95,7 @@ extension PoolRecord {
   fileprivate init(wire: Reeve_V1_PoolRecord) throws(WireError) {
     self.init(try MachinePool("pool", wire: wire.pool))
     isRemoved = wire.removed
+    hasOrdered = wire.ordered
     machineTime = try TimeSpan("machine_micros", wire: wire.machineMicros)
     cost = wire.cost
     interruptions = Int(wire.interruptions)

@@ -263,6 +263,9 @@ package nonisolated struct Reeve_V1_PoolRecord: Sendable {
 
   package var cost: Double = 0
 
+  /// machines were ordered at some time
+  package var ordered: Bool = false
+
   package var interruptions: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -783,7 +786,7 @@ nonisolated extension Reeve_V1_PoolChange: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PoolRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}removed\0\u{3}machine_micros\0\u{1}cost\0\u{2}\u{10}interruptions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}removed\0\u{3}machine_micros\0\u{1}cost\0\u{1}ordered\0\u{2}\u{f}interruptions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -795,6 +798,7 @@ nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularBoolField(value: &self.removed) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.machineMicros) }()
       case 4: try { try decoder.decodeSingularDoubleField(value: &self.cost) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.ordered) }()
       case 20: try { try decoder.decodeSingularUInt32Field(value: &self.interruptions) }()
       default: break
       }
@@ -818,6 +822,9 @@ nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if self.cost.bitPattern != 0 {
       try visitor.visitSingularDoubleField(value: self.cost, fieldNumber: 4)
     }
+    if self.ordered != false {
+      try visitor.visitSingularBoolField(value: self.ordered, fieldNumber: 5)
+    }
     if self.interruptions != 0 {
       try visitor.visitSingularUInt32Field(value: self.interruptions, fieldNumber: 20)
     }
@@ -829,6 +836,7 @@ nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.removed != rhs.removed {return false}
     if lhs.machineMicros != rhs.machineMicros {return false}
     if lhs.cost != rhs.cost {return false}
+    if lhs.ordered != rhs.ordered {return false}
     if lhs.interruptions != rhs.interruptions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -136,9 +136,7 @@ import Testing
   @Test mutating func `a removed pool lets its tasks finish, and is deleted with its last machine`() {
     scaler.startMachine()
     scaler.observation.nodes[0].attempts = work
-    var record = PoolRecord(.named("a"))
-    record.isRemoved = true
-    scaler.change(.poolSet(record))
+    scaler.removePool()
     scaler.demand(100)
     #expect(scaler.effects == [])
     scaler.observation.nodes[0].attempts = []

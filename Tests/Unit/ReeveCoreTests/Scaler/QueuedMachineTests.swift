@@ -102,27 +102,45 @@ import Testing
     scaler = ScalerStory(.named("a"))
     scaler.demand(1)
     scaler.reply(.started(pool: "a", key: "1-1", .failure(ProviderFailure(.failed, "timeout"))))
-    var record = PoolRecord(.named("a"))
-    record.isRemoved = true
-    scaler.change(.poolSet(record))
+    scaler.removePool()
     #expect(scaler.view?.sentence.hasPrefix("Pool \"a\" is being removed. It stays for another 1m,") == true)
     scaler.wait(60)
     #expect(scaler.view == nil)
   }
 
-  @Test mutating func `a removed pool stays until its provider lists the machines of its last order`() {
+  @Test(arguments: [false, true])
+  mutating func `a removed pool stays until its provider lists the last machines`(hasNewLeader: Bool) {
     scaler = ScalerStory(.named("a"))
     scaler.demand(1)
     scaler.listings["a"] = .failure(ProviderFailure(.failed, "timeout"))
     scaler.reply(.started(pool: "a", key: "1-1", .success(1)))
-    var record = PoolRecord(.named("a"))
-    record.isRemoved = true
-    scaler.change(.poolSet(record))
+    scaler.removePool()
+    if hasNewLeader { scaler.takeOver() }
     scaler.wait(120)
     #expect(scaler.view?.sentence.hasSuffix("It can't list its machines: timeout.") == true)
     scaler.list("m")
     scaler.wait(10)
     #expect(scaler.calls.first == "a: stop m")
+  }
+
+  @Test mutating func `a new leader stops a late machine of a pool that is removed afterwards`() {
+    scaler = ScalerStory(.named("a"))
+    scaler.demand(1)
+    scaler.reply(.started(pool: "a", key: "1-1", .failure(ProviderFailure(.failed, "timeout"))))
+    scaler.demand(0)
+    scaler.takeOver()
+    scaler.removePool()
+    scaler.list("m")
+    scaler.wait(10)
+    #expect(scaler.calls.first == "a: stop m")
+  }
+
+  @Test mutating func `a pool that never ordered is deleted although its provider fails`() {
+    scaler = ScalerStory(.named("a"))
+    scaler.listings["a"] = .failure(ProviderFailure(.failed, "no such file"))
+    scaler.takeOver()
+    scaler.removePool()
+    #expect(scaler.view == nil)
   }
 
   /// A node that never had enough time shows that the pool's settings are wrong. A new one wouldn't help.

@@ -31,6 +31,13 @@ struct ScalerStory {
     turn([.changed(change)])
   }
 
+  /// Removes pool "a", as the master does for an operator.
+  mutating func removePool() {
+    guard var record = journal["a"] else { preconditionFailure("the pool is gone") }
+    record.isRemoved = true
+    change(.poolSet(record))
+  }
+
   mutating func limit(machines: Int, machineTime: TimeSpan? = nil) {
     var limit = PoolLimit()
     limit.machines = machines
