@@ -369,6 +369,11 @@ def test_a_job_file_takes_parameters_and_gathers_new_files(client: Client) -> No
         client.submit("echo %{indx}")
 
 
+def test_a_tilde_in_the_directory_is_rejected(client: Client) -> None:
+    with pytest.raises(ReeveError, match="isn't an absolute path"):
+        client.submit(["true"], directory="~/work")
+
+
 def test_a_wrong_upload_is_rejected(client: Client) -> None:
     subprocess.run("mkdir empty large; truncate -s 101M large/data", shell=True, check=True)
     for upload, problem in [("/", "home"), ("empty", "no files"), ("large", '"data"'), ("large/data", "a directory")]:

@@ -368,7 +368,7 @@ def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
         if "directory" in settings:
             if settings.get("sandbox"):
                 raise ReeveError("invalid", "both directory and sandbox are set", "sandbox", "remove one of them")
-            return os.path.abspath(_text(settings["directory"]))
+            return _absolute(_text(settings["directory"]))
         if "sandbox" in settings:
             return "" if settings["sandbox"] else os.getcwd()
     has_files = any(own.get(key, defaults.get(key)) for key in ("inputs", "outputs", "checkpoint"))
