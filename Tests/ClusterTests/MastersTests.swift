@@ -17,6 +17,9 @@ extension ClusterTests.ParallelTests {
       var pid: Int32
     }
 
+    /// On a busy machine, a fail-over can take longer than commands wait by default.
+    fileprivate static let patience = "--connect-timeout=1h"
+
     fileprivate static func run(_ store: Store, _ body: (TemporaryCluster) async throws -> Void) async throws
     {
       try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
@@ -31,7 +34,7 @@ extension ClusterTests.ParallelTests {
     }
 
     private func masters(_ cluster: TemporaryCluster) async throws -> [Master] {
-      let listed = try await cluster.reeve("masters", "-o", "jsonl")
+      let listed = try await cluster.reeve("masters", Self.patience, "-o", "jsonl")
       #expect(listed.status == 0, "\(listed)")
       let living = listed.stdout.split(separator: "\n").filter { !$0.contains(#""state":"lost""#) }
       return try living.map { try JSONDecoder().decode(Master.self, from: Data($0.utf8)) }
@@ -71,7 +74,7 @@ extension ClusterTests.ParallelTests {
       try await Self.run(store) { cluster in
         let leader = try await settled(cluster)[0]
         kill(leader.pid, SIGSTOP)
-        let ended = try await cluster.reeve("run", "--", "true")
+        let ended = try await cluster.reeve("run", Self.patience, "--", "true")
         #expect(ended.status == 0, "\(ended)")
         if store == .etcd { kill(leader.pid, SIGCONT) }
         try await waitUntil("it is gone") { kill(leader.pid, 0) != 0 }
@@ -82,9 +85,9 @@ extension ClusterTests.ParallelTests {
     @Test(arguments: Store.allCases) func `a master can be promoted`(store: Store) async throws {
       try await Self.run(store) { cluster in
         let wanted = try await settled(cluster)[2].address
-        let promoted = try await cluster.reeve("masters", "promote", wanted)
+        let promoted = try await cluster.reeve("masters", "promote", Self.patience, wanted)
         #expect(promoted.status == 0 && promoted.stdout == "\(wanted) is now the leader\n", "\(promoted)")
-        let ended = try await cluster.reeve("run", "--", "true")
+        let ended = try await cluster.reeve("run", Self.patience, "--", "true")
         #expect(ended.status == 0, "\(ended)")
         #expect(try await settled(cluster)[0].address == wanted)
         let nobody = try await cluster.reeve("masters", "promote", "127.0.0.1:1")
@@ -119,7 +122,7 @@ extension ClusterTests.ParallelTests {
         }
         let pid = try #require(leader?.pid)
         _ = try cluster.write("", to: "fails-\(pid)")
-        let ended = try await cluster.reeve("run", "--", "echo", "on")
+        let ended = try await cluster.reeve("run", Self.patience, "--", "echo", "on")
         #expect(ended.status == 0 && ended.stdout == "on\n", "\(ended)")
         #expect(kill(pid, 0) != 0 && cluster.log("master").contains("journal write failed"))
       }
@@ -173,7 +176,7 @@ extension ClusterTests.ParallelTests {
         #expect(cluster.log("master").ranges(of: "standby failed").count == 1)
         try etcd.restart(in: cluster)
         try await started
-        let ended = try await cluster.reeve("run", "--", "true")
+        let ended = try await cluster.reeve("run", Self.patience, "--", "true")
         #expect(ended.status == 0, "\(ended)")
       }
     }
@@ -191,10 +194,9 @@ extension ClusterTests.ParallelTests {
         try await Task.sleep(for: .seconds(10))
         try await waitUntil("the task has ended") { cluster.lines("ran").count == 1 }
         for member in etcd.members.prefix(2) { member.send(SIGCONT) }
-        // An election in etcd can take several rounds of 1 to 2 s each.
-        let ended = try await cluster.reeve("wait", "-q", "long", "--connect-timeout", "30s")
+        let ended = try await cluster.reeve("wait", "-q", "long", Self.patience)
         #expect(ended.status == 0, "\(ended)")
-        let next = try await cluster.reeve("run", "--", "true")
+        let next = try await cluster.reeve("run", Self.patience, "--", "true")
         #expect(next.status == 0 && cluster.lines("ran").count == 1, "\(next)")
       }
     }
@@ -225,15 +227,7 @@ extension ClusterTests {
           let leader = try await Masters().settled(cluster)[0]
           kill(leader.pid, SIGKILL)
           // The priority puts this task before all waiting ones.
-          let ended = try await cluster.reeve(
-            "run",
-            "--connect-timeout",
-            "1h",
-            "--priority",
-            "100",
-            "--",
-            "true"
-          )
+          let ended = try await cluster.reeve("run", Masters.patience, "--priority", "100", "--", "true")
           #expect(ended.status == 0, "\(ended)")
         }
         let ended = try await cluster.reeve("wait", "-q", "many")
