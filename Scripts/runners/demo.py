@@ -122,12 +122,13 @@ class Demo:
         self.show("Started a framework that counts words. It has accepted its first offers.")
 
     def measure_shares(self):
-        """Averages the shares of both roles for three seconds, because they change with each task."""
+        """Averages the running tasks for three seconds. Each has one CPU. The shares of roles would include backlogs."""
+        cpus = sum(node["cpus"] for node in rows("nodes"))
         samples, end = [], time.monotonic() + 3
         while time.monotonic() < end:
             time.sleep(0.2)
-            samples += rows("roles")
-        queue, framework = (mean(row["share"] for row in samples if row["name"] == role) for role in ("batch", "words"))
+            samples += rows("frameworks")
+        queue, framework = (mean(row["running"] for row in samples if row["role"] == role) / cpus for role in ("batch", "words"))
         self.shares = f"the queue has {queue:.0%} of the CPUs, and the framework {framework:.0%}".replace("%", " %")
         self.show(f"The master shares the cluster: {self.shares}.")
 
