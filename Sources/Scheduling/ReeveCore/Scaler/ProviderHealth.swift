@@ -96,10 +96,7 @@ struct ProviderHealth: Sendable {
   mutating func watch(from now: Instant) { watchedUntil = now + Self.watchTime }
 
   /// Notes that an order was closed before all its machines were listed.
-  mutating func expectLateMachines(from now: Instant) {
-    machinesMayAppearUntil = now + Self.watchTime
-    watch(from: now)
-  }
+  mutating func expectLateMachines(from now: Instant) { machinesMayAppearUntil = now + Self.watchTime }
 
   mutating func noteList(_ result: Result<[ListedMachine], ProviderFailure>, at now: Instant) {
     defer { listingSince = nil }
