@@ -369,9 +369,15 @@ def test_a_job_file_takes_parameters_and_gathers_new_files(client: Client) -> No
         client.submit("echo %{indx}")
 
 
-def test_a_tilde_in_the_directory_is_rejected(client: Client) -> None:
-    with pytest.raises(ReeveError, match="isn't an absolute path"):
-        client.submit(["true"], directory="~/work")
+def test_a_directory_that_needs_a_shell_or_is_empty_is_rejected(client: Client) -> None:
+    for directory, problem in [("~/work", "isn't an absolute path"), ("$HOME/work", "isn't an absolute path"), ("", "is empty")]:
+        with pytest.raises(ReeveError, match=problem):
+            client.submit(["true"], directory=directory)
+
+
+def test_the_parent_in_a_directory_follows_a_link(client: Client) -> None:
+    subprocess.run("mkdir -p real/deep; touch real/marker; ln -s real/deep link", shell=True, check=True)
+    assert client.wait(client.submit(["test", "-e", "marker"], directory="link/..")).state == "completed"
 
 
 def test_a_wrong_upload_is_rejected(client: Client) -> None:

@@ -368,11 +368,21 @@ def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
         if "directory" in settings:
             if settings.get("sandbox"):
                 raise ReeveError("invalid", "both directory and sandbox are set", "sandbox", "remove one of them")
-            return _absolute(_text(settings["directory"]))
+            return _start_directory(_text(settings["directory"]))
         if "sandbox" in settings:
             return "" if settings["sandbox"] else os.getcwd()
     has_files = any(own.get(key, defaults.get(key)) for key in ("inputs", "outputs", "checkpoint"))
     return "" if has_files else os.getcwd()
+
+
+def _start_directory(path: str) -> str:
+    """Makes a path absolute, as `reeve submit` does. Only the node can resolve "..", which may follow a link."""
+    if not path:
+        raise ReeveError("invalid", "the directory is empty", "directory", "give a path, or leave it out")
+    # No shell expands "~" or "$HOME", so the master rejects them.
+    if path.startswith(("/", "~", "$")):
+        return path
+    return os.getcwd() if path == "." else os.path.join(os.getcwd(), path)
 
 
 def _values(values: Iterable[object], field: str) -> list[str]:
