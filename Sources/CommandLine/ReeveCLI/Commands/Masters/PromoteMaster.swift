@@ -25,6 +25,14 @@ struct PromoteMaster: Command {
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
+  func validate() throws {
+    guard address == "" else { return }
+    throw UsageError(
+      "the address is empty",
+      hint: "name a standby from `reeve masters`, or leave the address out"
+    )
+  }
+
   @concurrent func perform() async throws -> Int32 {
     let leader = try await connection.with { try await $0.promote(address) }
     output.report([Field("address", .text(leader))], line: "\(leader) is now the leader")
