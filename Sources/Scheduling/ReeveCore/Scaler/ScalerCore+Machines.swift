@@ -15,7 +15,8 @@ extension ScalerCore {
   ) {
     providers[pool]?.startingSince = nil
     providers[pool]?.watch(from: now)
-    // The order may have been closed while the call hung. Users still need the reason.
+    // The order may have been closed while the call hung. Machines can still come, and users need the reason.
+    if case .success = result, table.order(key) == nil { providers[pool]?.expectLateMachines(from: now) }
     if case .failure(let failure) = result, table.order(key)?.isAccepted != true {
       providers[pool]?.fail(failure, at: now)
       if failure.cause == .failed { providers[pool]?.expectLateMachines(from: now) }

@@ -143,6 +143,18 @@ import Testing
     #expect(isOrdering)
   }
 
+  @Test(arguments: [false, true])
+  mutating func `a script and its options can't change while it lists machines`(changesOptions: Bool) {
+    assign()
+    var pool = MachinePool.named("a")
+    if changesOptions { pool.options = #"{"zone":"b"}"# } else { pool.provider = "/other.sh" }
+    master.order(.pools(.set([pool])))
+    #expect(master.core.state.pools.table["a"]?.pool == .named("a"))
+    master.turn(.providerReplied(.listed(pool: "a", .failure(ProviderFailure(.denied, "expired")))))
+    master.order(.pools(.set([pool])))
+    #expect(master.core.state.pools.table["a"]?.pool == pool)
+  }
+
   @Test mutating func `a lookup that waits doesn't register the node of a machine that has gone`() {
     master.submit(.of(1))
     wait()

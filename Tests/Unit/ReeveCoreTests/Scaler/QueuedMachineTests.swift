@@ -123,6 +123,18 @@ import Testing
     #expect(scaler.calls.first == "a: stop m")
   }
 
+  @Test mutating func `a removed pool stops the machine of a start that answers after a minute`() {
+    scaler = ScalerStory(.named("a"))
+    scaler.demand(1)
+    scaler.removePool()
+    scaler.wait(70)
+    scaler.reply(.started(pool: "a", key: "1-1", .success(1)))
+    scaler.wait(5)
+    scaler.list("m")
+    scaler.wait(10)
+    #expect(scaler.calls.first == "a: stop m")
+  }
+
   @Test mutating func `a new leader stops a late machine of a pool that is removed afterwards`() {
     scaler = ScalerStory(.named("a"))
     scaler.demand(1)

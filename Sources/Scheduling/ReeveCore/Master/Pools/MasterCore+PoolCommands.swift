@@ -61,19 +61,25 @@ extension MasterCore {
         hint: "remove some with `reeve pools remove`"
       )
     }
-    for (i, pool) in pools.enumerated() {
-      // Another provider might not know the machines, which would then run forever. A broken one can be replaced.
-      if let oldProvider = table[pool.name]?.pool.provider, oldProvider != pool.provider,
-        table.size(of: pool.name) > 0,
-        membership.scaler.providers[pool.name]?.listFailure == nil
-      {
-        throw Refusal(
-          .conflict,
-          field: "pools[\(i)].provider",
-          "pool \(pool.name.quoted) still has machines of the provider \(oldProvider.quoted)",
-          hint: "add a pool with another name, and remove this one"
-        )
-      }
-    }
+    for (index, pool) in pools.enumerated() { try checkMachinesStayListed(in: pool, at: "pools[\(index)]") }
+  }
+
+  /// Rejects settings with which the provider might not find the pool's machines. They would run forever.
+  ///
+  /// Any option of a script can decide where it looks. Settings with which it can't list may be replaced.
+  private func checkMachinesStayListed(in pool: MachinePool, at path: String) throws(Refusal) {
+    let table = cluster.state.pools.table
+    guard let oldPool = table[pool.name]?.pool, table.size(of: pool.name) > 0,
+      membership.scaler.providers[pool.name]?.listFailure == nil
+    else { return }
+    let isScript = !MachinePool.builtInProviders.contains(pool.provider)
+    guard pool.provider != oldPool.provider || isScript && pool.options != oldPool.options else { return }
+    let setting = pool.provider == oldPool.provider ? "options" : "provider"
+    throw Refusal(
+      .conflict,
+      field: "\(path).\(setting)",
+      "pool \(pool.name.quoted) still has machines, so its \(setting) can't change",
+      hint: "add a pool with another name, and remove this one"
+    )
   }
 }
