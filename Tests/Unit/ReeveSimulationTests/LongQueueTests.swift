@@ -40,6 +40,14 @@ import Testing
     #expect(cluster.master.roundCounts == rounds)
   }
 
+  @Test func `tasks that wait on a node don't count as the use of their role`() throws {
+    let cluster = VirtualCluster(NodeBlueprint(cpus: 4) * 1, linkDelay: .milliseconds(1))
+    cluster.submit(JobSpec("short", user: "ada", count: 9_999, of: .sleeping(.milliseconds(10), cpus: 1)))
+    cluster.run(for: .seconds(3))
+    guard case .roles(let roles)? = cluster.ask(.roles) else { throw Refusal(.conflict, "no answer") }
+    #expect(abs(roles[0].share - 1) < 0.01)
+  }
+
   @Test func `a small cluster plans after each change`() throws {
     let cluster = VirtualCluster(NodeBlueprint(cpus: 2) * 2, linkDelay: .milliseconds(1))
     cluster.start("a", count: 20, seconds: 1)

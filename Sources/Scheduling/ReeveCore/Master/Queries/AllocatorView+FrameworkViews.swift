@@ -153,9 +153,28 @@ extension AllocatorView {
     }
   }
 
-  /// The requests of the jobs' tasks that wait in the backlogs of racks. Views don't count them as use.
+  /// The part of the jobs' unstarted attempts that holds no resources yet.
+  ///
+  /// Racks report their backlogs, but not the launches that wait on nodes. Those show only as use beyond the cluster.
+  var waitingFraction: Double {
+    var charged = ResourceSet.zero
+    var unstarted = ResourceSet.zero
+    cluster.state.jobs.users.forEachJobUse { _, use in
+      charged += use.used
+      unstarted += use.unstarted
+    }
+    for number in cluster.state.frameworks.live where number != .batch {
+      charged += cluster.state.frameworks[number].used
+    }
+    let excessShare = charged.dominantShare(of: cluster.total) - 1
+    let unstartedShare = unstarted.dominantShare(of: cluster.total)
+    guard unstartedShare > 0 else { return cluster.backlogFraction }
+    return max(cluster.backlogFraction, min(1, excessShare / unstartedShare))
+  }
+
+  /// The requests of the jobs' tasks that wait in the backlogs of racks and nodes. Views don't count them as use.
   var backlogsByRole: [String: ResourceSet] {
-    let waitingPart = cluster.backlogFraction
+    let waitingPart = waitingFraction
     var sums: [String: ResourceSet] = [:]
     cluster.state.jobs.users.forEachJobUse { _, use in
       sums[use.role, default: .zero] += use.unstarted.scaled(by: waitingPart)

@@ -101,9 +101,9 @@ extension AllocatorView {
     let competing = users.all.filter {
       users[$0].used != .zero || users[$0].pendingCount > 0 && queue.ready.hasOwnQueue($0)
     }
-    let waitingPart = cluster.backlogFraction
+    let waitingPart = waitingFraction
     return competing.reduce(into: [:]) { views, user in
-      // Tasks in the backlogs of racks are charged, but hold nothing yet.
+      // Tasks in backlogs are charged, but hold nothing yet.
       let used = users[user].jobUses.reduce(cluster.chargedUse(of: user)) {
         $0 - $1.unstarted.scaled(by: waitingPart)
       }
