@@ -80,6 +80,23 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test(arguments: ["soft", "none"])
+    func `a mapped file doesn't keep a task from returning memory`(limits: String) async throws {
+      try await TemporaryCluster.prepare(nodes: 1) { cluster in
+        try await cluster.start("--limits", limits)
+        let script = """
+          import mmap, subprocess, tempfile
+          file = tempfile.TemporaryFile(dir=".")
+          file.truncate(100_000_000)
+          pages = mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
+          pages.find(b"x")
+          subprocess.run("reeve task resize --memory 64MiB", shell=True, check=True)
+          """
+        let ended = try await cluster.reeve("run", "--memory", "256MiB", "--", "python3", "-c", script)
+        #expect(ended.status == 0, "\(ended)")
+      }
+    }
+
     @Test func `a task can use more memory at once, even if its supervisor is slow`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         // The task also stops the supervisor's guard, which would resume it.

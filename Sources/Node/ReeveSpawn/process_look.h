@@ -12,7 +12,6 @@ struct process_look {
   bool runs;            // it exists and is not a zombie
   uint64_t started_ms;  // since boot; 0: there is no such process
   uint64_t cpu_us;      // including the children that it has waited for
-  uint64_t memory;      // bytes
 };
 
 struct process_look process_look(pid_t pid);

@@ -45,13 +45,26 @@ void usage_complete(struct task *task) {
 
 // MARK: Sampling
 
+/// The number after a name in a file of /proc. 0: the name is missing.
+static uint64_t number_after(const char *name, const char *text) {
+  const char *line = strstr(text, name);
+  return line == NULL ? 0 : strtoull(line + strlen(name), NULL, 10);
+}
+
+/// Leaves out mapped files, as the limit does. The kernel can drop their pages at any time.
+static void add_memory(pid_t pid, struct usage *now) {
+  char path[32], text[16384];  // A list of all groups comes first.
+  snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+  read_file(AT_FDCWD, path, text, sizeof text);
+  now->memory_bytes += (number_after("\nRssAnon:", text) + number_after("\nRssShmem:", text)) * 1024;
+}
+
 static void add_transfers(pid_t pid, struct usage *now) {
   char path[32], text[512];
   snprintf(path, sizeof path, "/proc/%d/io", (int)pid);
   read_file(AT_FDCWD, path, text, sizeof text);
-  const char *read_bytes = strstr(text, "\nread_bytes: "), *written_bytes = strstr(text, "\nwrite_bytes: ");
-  if (read_bytes != NULL) now->read_bytes += strtoull(read_bytes + 13, NULL, 10);
-  if (written_bytes != NULL) now->written_bytes += strtoull(written_bytes + 14, NULL, 10);
+  now->read_bytes += number_after("\nread_bytes:", text);
+  now->written_bytes += number_after("\nwrite_bytes:", text);
 }
 
 static void add_process(pid_t pid, void *context) {
@@ -60,7 +73,7 @@ static void add_process(pid_t pid, void *context) {
   if (!look.runs) return;
   now->processes++;
   now->cpu_us += look.cpu_us;
-  now->memory_bytes += look.memory;
+  add_memory(pid, now);
   add_transfers(pid, now);
 }
 
