@@ -16,11 +16,11 @@ extension ReferenceLedger {
   /// The indices of the queued tasks that the limit of their user keeps from starting.
   var tasksAtLimit: Set<Int> {
     var limited: Set<Int> = []
-    for user in users.values {
-      let used = limitedUse(of: user.name)
-      for index in tasks.indices where tasks[index].state == .queued && tasks[index].user == user.name {
-        if !user.allows(used + tasks[index].limitedAmounts) { limited.insert(index) }
-      }
+    let queued = tasks.indices.filter { tasks[$0].state == .queued }
+    for (name, indices) in Dictionary(grouping: queued, by: { tasks[$0].user }) {
+      guard let user = users[name] else { continue }
+      let used = limitedUse(of: name)
+      limited.formUnion(indices.filter { !user.allows(used + tasks[$0].limitedAmounts) })
     }
     return limited
   }
