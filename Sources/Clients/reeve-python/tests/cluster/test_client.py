@@ -143,10 +143,10 @@ def test_the_master_gets_the_container(client: Client) -> None:
         client.submit("true", driver="absent", mounts=["/a:/in:ro", "b:/in"])
     with pytest.raises(ReeveError, match="invalid mount"):
         client.submit("true", driver="absent", mounts=["/a:/b:/c"])
-    job = client.submit([], image="tools.sif", driver="absent", network="none", pull="never", allow_pending=True)
+    job = client.submit([], image="./link/../tools.sif", driver="absent", network="none", pull="never", allow_pending=True)
     details = client.task(job).details
     assert details and (details.command, details.redacted) == ([], False)
-    assert details.image == str(Path("tools.sif").absolute())
+    assert details.image == str(Path("link/../tools.sif").absolute())
     client.cancel(job)
 
 

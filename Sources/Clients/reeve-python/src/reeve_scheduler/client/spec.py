@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from pathlib import Path
 from typing import Any, Literal, SupportsIndex, TypedDict, Unpack, cast
 
 from google.protobuf.duration_pb2 import Duration
@@ -485,7 +486,15 @@ def encode_image(image: FilePath, _: str) -> str:
 
 def _absolute(path: str) -> str:
     # The master rejects "~", because the home directory may be another one on the node.
-    return path if path.startswith(("/", "~")) else os.path.abspath(path)
+    if path.startswith(("/", "~")):
+        return path
+    start = Path.cwd()
+    parts = list(Path(path).parts)
+    # A later ".." may follow a link, so only the node can resolve it.
+    while parts[:1] == [".."]:
+        start = start.parent
+        del parts[0]
+    return str(start.joinpath(*parts))
 
 
 def _mount(text: str, field: str) -> common_pb2.Mount:
