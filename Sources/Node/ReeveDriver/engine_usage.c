@@ -9,7 +9,8 @@
 
 #include "usage_report.h"
 
-#define TEXT_BYTES 1024
+// The status of a process lists all its groups before its memory.
+#define TEXT_BYTES 16384
 
 /// Allocates nothing, because it is called for as long as the task runs.
 static void read_process(DIR *processes, int pid, const char *name, char *text) {
@@ -26,29 +27,31 @@ static uint64_t number_after(const char *text, const char *label) {
 }
 
 void engine_usage_sample(DIR *processes) {
-  uint64_t count = 0, ticks = 0, pages = 0, read_bytes = 0, written_bytes = 0;
+  uint64_t count = 0, ticks = 0, memory_bytes = 0, read_bytes = 0, written_bytes = 0;
   rewinddir(processes);
   for (struct dirent *entry; (entry = readdir(processes)) != NULL;) {
     int pid = atoi(entry->d_name);
     if (pid <= 0) continue;
     char text[TEXT_BYTES], state;
-    unsigned long long times[4], resident;
+    unsigned long long times[4];
     read_process(processes, pid, "stat", text);
     const char *fields = strrchr(text, ')');
-    const char *format = ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu %llu %llu %llu %*s %*s %*s %*s %*s %*s %llu";
-    if (fields == NULL || sscanf(fields, format, &state, &times[0], &times[1], &times[2], &times[3], &resident) != 6) continue;
+    const char *format = ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu %llu %llu %llu";
+    if (fields == NULL || sscanf(fields, format, &state, &times[0], &times[1], &times[2], &times[3]) != 5) continue;
     ticks += times[0] + times[1] + times[2] + times[3];
     // The first process is the entrypoint.
     if (pid == 1) continue;
     count += state != 'Z';
-    pages += resident;
+    // Mapped files don't count, because the kernel can drop their pages at any time.
+    read_process(processes, pid, "status", text);
+    memory_bytes += (number_after(text, "\nRssAnon:") + number_after(text, "\nRssShmem:")) * 1024;
     read_process(processes, pid, "io", text);
     read_bytes += number_after(text, "\nread_bytes: ");
     written_bytes += number_after(text, "\nwrite_bytes: ");
   }
   usage_set(USAGE_PROCESSES, count);
-  usage_set(USAGE_MEMORY_BYTES, pages * (uint64_t)sysconf(_SC_PAGESIZE));
-  usage_raise(USAGE_PEAK_BYTES, pages * (uint64_t)sysconf(_SC_PAGESIZE));
+  usage_set(USAGE_MEMORY_BYTES, memory_bytes);
+  usage_raise(USAGE_PEAK_BYTES, memory_bytes);
   usage_raise(USAGE_CPU_MICROS, ticks * 1000000 / (uint64_t)sysconf(_SC_CLK_TCK));
   usage_raise(USAGE_READ_BYTES, read_bytes);
   usage_raise(USAGE_WRITTEN_BYTES, written_bytes);
