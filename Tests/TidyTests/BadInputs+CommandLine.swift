@@ -20,6 +20,7 @@ extension BadInput {
     BadInput(["down", "--data", "/nowhere"], 4, "no cluster of `reeve up` found", "--data"),
     BadInput(["nodes", "add"], 2, "unknown command \"add\"", "`reeve nodes invite`"),
     BadInput(["nodes", "undrain", "n"], 2, "unknown command \"undrain\"", "`reeve nodes resume`"),
+    BadInput(["masters", "promote", ""], 2, "the address is empty", "`reeve masters`"),
     BadInput(["clusters", "add"], 2, "unknown command \"add\"", "`reeve login FILE`"),
     BadInput(["run", "-it", "--", "bash"], 2, "unknown option \"-it\"", "use --pty"),
     BadInput(["run", "--pty", "--", "bash"], 2, "--pty needs a terminal"),

@@ -42,10 +42,16 @@ import Testing
 
   @Test func `tasks that wait on a node don't count as the use of their role`() throws {
     let cluster = VirtualCluster(NodeBlueprint(cpus: 4) * 1, linkDelay: .milliseconds(1))
-    cluster.submit(JobSpec("short", user: "ada", count: 9_999, of: .sleeping(.milliseconds(10), cpus: 1)))
+    cluster.execute(.role(RoleChange(name: "other", weight: 1)))
+    for role in [Role.batchName, "other"] {
+      var job = JobSpec("of-\(role)", count: 9_999, of: .sleeping(.milliseconds(10)))
+      job.role = role
+      cluster.submit(job)
+    }
     cluster.run(for: .seconds(3))
     guard case .roles(let roles)? = cluster.ask(.roles) else { throw Refusal(.conflict, "no answer") }
-    #expect(abs(roles[0].share - 1) < 0.01)
+    #expect(abs(roles[0].share + roles[1].share - 1) < 0.01)
+    #expect(roles[0].history.mean.share + roles[1].history.mean.share < 1.01)
   }
 
   @Test func `a small cluster plans after each change`() throws {

@@ -149,6 +149,8 @@ import Testing
     var pool = MachinePool.named("a")
     if changesOptions { pool.options = #"{"zone":"b"}"# } else { pool.provider = "/other.sh" }
     master.order(.pools(.set([pool])))
+    master.turn(.providerReplied(.listed(pool: "a", .failure(ProviderFailure(.busy, "later")))))
+    master.order(.pools(.set([pool])))
     #expect(master.core.state.pools.table["a"]?.pool == .named("a"))
     master.turn(.providerReplied(.listed(pool: "a", .failure(ProviderFailure(.denied, "expired")))))
     master.order(.pools(.set([pool])))

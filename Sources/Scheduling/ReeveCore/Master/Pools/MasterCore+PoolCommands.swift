@@ -69,9 +69,8 @@ extension MasterCore {
   /// Any option of a script can decide where it looks. Settings with which it can't list may be replaced.
   private func checkMachinesStayListed(in pool: MachinePool, at path: String) throws(Refusal) {
     let table = cluster.state.pools.table
-    guard let oldPool = table[pool.name]?.pool, table.size(of: pool.name) > 0,
-      membership.scaler.providers[pool.name]?.listFailure == nil
-    else { return }
+    guard let oldPool = table[pool.name]?.pool, table.size(of: pool.name) > 0 else { return }
+    if let failure = membership.scaler.providers[pool.name]?.listFailure, failure.cause != .busy { return }
     let isScript = !MachinePool.builtInProviders.contains(pool.provider)
     guard pool.provider != oldPool.provider || isScript && pool.options != oldPool.options else { return }
     let setting = pool.provider == oldPool.provider ? "options" : "provider"

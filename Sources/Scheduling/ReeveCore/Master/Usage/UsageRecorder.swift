@@ -58,9 +58,10 @@ struct UsageRecorder: Sendable {
     let frameworks = allocation.frameworks
     let fairShares = allocation.fairDivision()
     let total = cluster.total
+    let backlogs = allocation.backlogsByRole
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
-      let usage = frameworks.usage(ofRole: name, in: cluster)
+      let usage = frameworks.usage(ofRole: name, in: cluster) - backlogs[name, default: .zero]
       roles[name] = SharePair(
         share: min(1, usage.dominantShare(of: total)),
         fairShare: fairShares.roles[name] ?? 0
@@ -70,7 +71,8 @@ struct UsageRecorder: Sendable {
     var shares: [String: SharePair] = [:]
     for number in cluster.state.frameworks.live {
       let row = cluster.state.frameworks[number]
-      let share = (row.used + frameworks[number].offered).dominantShare(of: total)
+      let used = number == .batch ? allocation.useOfQueue : row.used
+      let share = (used + frameworks[number].offered).dominantShare(of: total)
       shares[row.info.qualifiedID.text] = SharePair(
         share: min(1, share),
         fairShare: fairShares.frameworks[number] ?? 0
