@@ -143,7 +143,9 @@ def test_the_master_gets_the_container(client: Client) -> None:
         client.submit("true", driver="absent", mounts=["/a:/in:ro", "b:/in"])
     with pytest.raises(ReeveError, match="invalid mount"):
         client.submit("true", driver="absent", mounts=["/a:/b:/c"])
-    job = client.submit([], image="./link/../tools.sif", driver="absent", network="none", pull="never", allow_pending=True)
+    job = client.submit(
+        [], image="./link/../tools.sif", driver="absent", network="none", pull="never", allow_pending=True
+    )
     details = client.task(job).details
     assert details and (details.command, details.redacted) == ([], False)
     assert details.image == str(Path("link/../tools.sif").absolute())
@@ -370,7 +372,11 @@ def test_a_job_file_takes_parameters_and_gathers_new_files(client: Client) -> No
 
 
 def test_a_directory_that_needs_a_shell_or_is_empty_is_rejected(client: Client) -> None:
-    for directory, problem in [("~/work", "isn't an absolute path"), ("$HOME/work", "isn't an absolute path"), ("", "is empty")]:
+    for directory, problem in [
+        ("~/work", "isn't an absolute path"),
+        ("$HOME/work", "isn't an absolute path"),
+        ("", "is empty"),
+    ]:
         with pytest.raises(ReeveError, match=problem):
             client.submit(["true"], directory=directory)
 
