@@ -26,6 +26,8 @@ JOBS = {
 # The sums of these requests, for the cluster and for each node with its rack. One task of `train` waits.
 CLUSTER = {"cpus": (6, 16), "gpu": (6.5, 8), "fpga": (1, 4)}
 NODES = [{"cpus": (4, 8), "gpu": (4, 4), "fpga": (0, 2)}, {"cpus": (2, 8), "gpu": (2.5, 4), "fpga": (1, 2)}]
+# This line of `reeve top` depends on the measurements that the nodes have sent so far.
+MEASURED_USE = "(in use .*\\n)?"
 PART = """Math.abs([...document.querySelectorAll(arguments[0])]
     .reduce((sum, each) => sum + each.offsetWidth / each.parentNode.offsetWidth, 0) - arguments[1]) < 0.02"""
 
@@ -49,7 +51,7 @@ def cluster(api_cluster):
     for job, options in JOBS.items():
         api_cluster.reeve("submit", "--id", job, *options.split(), "--", "sleep", "3000")
         says(api_cluster, "ps", f"{job} .*running")
-    says(api_cluster, "top --once", "6 of 16 CPUs.*\ntasks 5 running")
+    says(api_cluster, "top --once", f"6 of 16 CPUs.*\n{MEASURED_USE}tasks 5 running")
     return api_cluster
 
 
@@ -62,7 +64,8 @@ def test_all_views_have_the_same_numbers(browser, cluster):
     assert running == overview["task_counts"]["running"] == 5
     assert api.GetJob(job_id="calls")["progress"].items() >= {"total": "7", "completed": "5", "failed": "1"}.items()
 
-    says(cluster, "top --once", "1 of 4 fpga, 6.5 of 8 GPUs\ntasks 5 running, 1 pending in 4 jobs(?s:.*)running 5/7 calls 1 ")
+    counts = "tasks 5 running, 1 pending in 4 jobs(?s:.*)running 5/7 calls 1 "
+    says(cluster, "top --once", f"1 of 4 fpga, 6.5 of 8 GPUs\n{MEASURED_USE}{counts}")
     for command in "nodes", "racks":
         says(cluster, command, " 4 4/8 .* 0/4 2/2 fpga.*\n.* 2 6/8 .* 1.5/4 1/2 fpga")
     for command in "users", "roles":
