@@ -45,26 +45,20 @@ void usage_complete(struct task *task) {
 
 // MARK: Sampling
 
-/// The number after a name in a file of /proc. 0: the name is missing.
-static uint64_t number_after(const char *name, const char *text) {
-  const char *line = strstr(text, name);
-  return line == NULL ? 0 : strtoull(line + strlen(name), NULL, 10);
-}
-
 /// Leaves out mapped files, as the limit does. The kernel can drop their pages at any time.
 static void add_memory(pid_t pid, struct usage *now) {
   char path[32], text[16384];  // A list of all groups comes first.
   snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
   read_file(AT_FDCWD, path, text, sizeof text);
-  now->memory_bytes += (number_after("\nRssAnon:", text) + number_after("\nRssShmem:", text)) * 1024;
+  now->memory_bytes += (number_behind(text, "\nRssAnon:") + number_behind(text, "\nRssShmem:")) * 1024;
 }
 
 static void add_transfers(pid_t pid, struct usage *now) {
   char path[32], text[512];
   snprintf(path, sizeof path, "/proc/%d/io", (int)pid);
   read_file(AT_FDCWD, path, text, sizeof text);
-  now->read_bytes += number_after("\nread_bytes:", text);
-  now->written_bytes += number_after("\nwrite_bytes:", text);
+  now->read_bytes += number_behind(text, "\nread_bytes:");
+  now->written_bytes += number_behind(text, "\nwrite_bytes:");
 }
 
 static void add_process(pid_t pid, void *context) {
