@@ -144,7 +144,7 @@ def test_the_master_gets_the_container(client: Client) -> None:
     with pytest.raises(ReeveError, match="invalid mount"):
         client.submit("true", driver="absent", mounts=["/a:/b:/c"])
     job = client.submit(
-        [], image="./link/../tools.sif", driver="absent", network="none", pull="never", allow_pending=True
+        [], image="link/../tools.sif", driver="absent", network="none", pull="never", allow_pending=True
     )
     details = client.task(job).details
     assert details and (details.command, details.redacted) == ([], False)
