@@ -61,14 +61,19 @@ static void add_transfers(pid_t pid, struct usage *now) {
   now->written_bytes += number_behind(text, "\nwrite_bytes:");
 }
 
-static void add_process(pid_t pid, void *context) {
-  struct usage *now = context;
+/// Adds all but the memory. Returns false if the process has ended.
+static bool add_process(pid_t pid, struct usage *now) {
   struct process_look look = process_look(pid);
-  if (!look.runs) return;
+  if (!look.runs) return false;
   now->processes++;
   now->cpu_us += look.cpu_us;
-  add_memory(pid, now);
   add_transfers(pid, now);
+  return true;
+}
+
+/// Adds a process of a control group. Its memory is only needed if the group doesn't count that.
+static void add_member(pid_t pid, void *context) {
+  if (add_process(pid, context) && hierarchy_of(CONTROL_MEMORY) == NULL) add_memory(pid, context);
 }
 
 /// Keeps the earlier sums if the user has no time left, because a task can cause any number of samples by resizing.
@@ -77,7 +82,7 @@ static void sum_members(struct task *task, const struct hierarchy *hierarchy) {
   if (!budget_allows(budget, series)) return;
   uint64_t start_us = budget_cpu_us();
   task->members = (struct usage){0};
-  members_each_in(hierarchy, group_name(task->group), add_process, &task->members);
+  members_each_in(hierarchy, group_name(task->group), add_member, &task->members);
   budget_charge(budget, budget_cpu_us() - start_us);
 }
 
@@ -98,7 +103,8 @@ static void look_at_process(pid_t pid) {
     if (session <= 1 || (task = table_find_pid(session)) != NULL || (task = guests_task(session)) != NULL) break;
     member = process_look(session).parent;
   }
-  if (task != NULL && task->group == NULL) add_process(pid, &task->now);
+  if (task == NULL || task->group != NULL) return;
+  if (add_process(pid, &task->now)) add_memory(pid, &task->now);
 }
 
 static void look(void) {
