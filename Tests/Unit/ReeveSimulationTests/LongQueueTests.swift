@@ -48,10 +48,11 @@ import Testing
       job.role = role
       cluster.submit(job)
     }
-    cluster.run(for: .seconds(3))
+    cluster.run(for: .seconds(30))
     guard case .roles(let roles)? = cluster.ask(.roles) else { throw Refusal(.conflict, "no answer") }
     #expect(abs(roles[0].share + roles[1].share - 1) < 0.01)
-    #expect(roles[0].history.mean.share + roles[1].history.mean.share < 1.01)
+    let recordedShare = roles.compactMap(\.history.minutes.last?.share).reduce(0, +)
+    #expect(recordedShare > 0.5 && recordedShare < 1.01)
   }
 
   @Test func `a small cluster plans after each change`() throws {

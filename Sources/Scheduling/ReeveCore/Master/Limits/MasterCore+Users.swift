@@ -156,7 +156,7 @@ extension MasterCore {
   /// The views of one user. `nil`: of the users with attempts, ready tasks or own settings.
   func userViews(named name: String?, at now: Now) -> [UserView] {
     let table = cluster.state.limits
-    let active = allocation.competingUsers(allocation.fairDivision())
+    let active = allocation.competingUsers(CurrentUse(allocation), allocation.fairDivision())
     let configured = table.records.values.filter { $0.isDisabled || $0.limits != UserLimits() }.map(\.name)
     let listed = Set(active.keys).union(configured).subtracting([UserRecord.defaultName]).sorted()
     return (name.map { [$0] } ?? listed).map { name in

@@ -67,6 +67,7 @@ extension MasterCore {
   /// Rejects settings with which the provider might not find the pool's machines. They would run forever.
   ///
   /// Any option of a script can decide where it looks. Settings with which it can't list may be replaced.
+  /// Built-in providers check their own options, which the core doesn't parse.
   private func checkMachinesStayListed(in pool: MachinePool, at path: String) throws(Refusal) {
     let table = cluster.state.pools.table
     guard let oldPool = table[pool.name]?.pool, table.size(of: pool.name) > 0 else { return }

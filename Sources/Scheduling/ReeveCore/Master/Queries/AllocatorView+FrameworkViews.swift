@@ -130,19 +130,16 @@ extension AllocatorView {
 
   func roleViews(with usage: UsageRecorder, at now: Instant) -> [RoleView] {
     let fairAmounts = fairDivision()
-    let total = cluster.total
-    let backlogs = backlogsByRole
+    let use = CurrentUse(self)
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
       let offered = members.reduce(ResourceSet.zero) { $1 == .batch ? $0 : $0 + frameworks[$1].offered }
-      let usedResources =
-        frameworks.usage(ofRole: name, in: cluster) - offered - backlogs[name, default: .zero]
-      let share = (usedResources + offered).dominantShare(of: total)
+      let share = use.share(ofRole: name)
       let fairShare = fairAmounts.roles[name] ?? 0
       return RoleView(
         role: cluster.state.frameworks.role(named: name),
         frameworks: members.count,
-        used: usedResources,
+        used: use.usedOrOffered(inRole: name) - offered,
         offered: offered.standard,
         share: share,
         fairShare: fairShare,
@@ -151,42 +148,6 @@ extension AllocatorView {
         wasted: usage.wasted(ofRole: name)
       )
     }
-  }
-
-  /// The part of the jobs' unstarted attempts that holds no resources yet.
-  ///
-  /// Racks report their backlogs, but not the launches that wait on nodes. Those show only as use beyond the cluster.
-  var waitingFraction: Double {
-    var charged = ResourceSet.zero
-    var unstarted = ResourceSet.zero
-    cluster.state.jobs.users.forEachJobUse { _, use in
-      charged += use.used
-      unstarted += use.unstarted
-    }
-    for number in cluster.state.frameworks.live where number != .batch {
-      charged += cluster.state.frameworks[number].used
-    }
-    let excessShare = charged.dominantShare(of: cluster.total) - 1
-    let unstartedShare = unstarted.dominantShare(of: cluster.total)
-    guard unstartedShare > 0 else { return cluster.backlogFraction }
-    return max(cluster.backlogFraction, min(1, excessShare / unstartedShare))
-  }
-
-  /// The requests of the jobs' tasks that wait in the backlogs of racks and nodes. Views don't count them as use.
-  var backlogsByRole: [String: ResourceSet] {
-    let waitingPart = waitingFraction
-    var sums: [String: ResourceSet] = [:]
-    cluster.state.jobs.users.forEachJobUse { _, use in
-      sums[use.role, default: .zero] += use.unstarted.scaled(by: waitingPart)
-    }
-    return sums
-  }
-
-  /// The resources that the tasks of all jobs hold.
-  var useOfQueue: ResourceSet {
-    var sum = ResourceSet.zero
-    cluster.forEachChargedUse { _, _, used in sum += used }
-    return backlogsByRole.values.reduce(sum, -)
   }
 
   /// The smallest shape of a role for which the last planning pass had no room.

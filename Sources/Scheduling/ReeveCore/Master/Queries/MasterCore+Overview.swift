@@ -32,20 +32,19 @@ extension MasterCore {
   func frameworkViews(at now: Instant) -> [FrameworkView] {
     let allocation = allocation
     let fairAmounts = allocation.fairDivision()
-    let total = cluster.total
+    let use = CurrentUse(allocation)
     // An ended framework whose tasks still stop gives way to a new one with its ID.
     let table = cluster.state.frameworks
     return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in
       let row = cluster.state.frameworks[number]
-      let used = number == .batch ? allocation.useOfQueue : row.used
-      let share = (used + frameworks[number].offered).dominantShare(of: total)
+      let share = use.share(ofFramework: number)
       let fairShare = fairAmounts.frameworks[number] ?? 0
       let (code, sentence) = allocation.explainNoOffer(number, has: share, due: fairShare, at: now)
       var view = FrameworkView(
         info: row.info,
         state: number == .batch || frameworks[number].session != nil ? .connected : .away,
         leaves: leaves(number).map { max(.zero, $0 - now) } ?? .zero,
-        used: used,
+        used: use.used(byFramework: number),
         offered: frameworks[number].offered.standard,
         share: share,
         fairShare: fairShare,

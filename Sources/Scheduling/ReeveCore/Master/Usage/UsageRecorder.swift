@@ -54,32 +54,23 @@ struct UsageRecorder: Sendable {
 
   /// Records the shares of roles, frameworks and users.
   mutating func sample(_ allocation: AllocatorView, at now: Instant) {
-    let cluster = allocation.cluster
-    let frameworks = allocation.frameworks
+    let table = allocation.cluster.state.frameworks
+    let use = CurrentUse(allocation)
     let fairShares = allocation.fairDivision()
-    let total = cluster.total
-    let backlogs = allocation.backlogsByRole
     var roles: [String: SharePair] = [:]
-    for name in cluster.state.frameworks.roleNames {
-      let usage = frameworks.usage(ofRole: name, in: cluster) - backlogs[name, default: .zero]
-      roles[name] = SharePair(
-        share: min(1, usage.dominantShare(of: total)),
-        fairShare: fairShares.roles[name] ?? 0
-      )
+    for name in table.roleNames {
+      roles[name] = SharePair(share: use.share(ofRole: name), fairShare: fairShares.roles[name] ?? 0)
     }
     roleShares.recordShares(roles, at: now)
-    var shares: [String: SharePair] = [:]
-    for number in cluster.state.frameworks.live {
-      let row = cluster.state.frameworks[number]
-      let used = number == .batch ? allocation.useOfQueue : row.used
-      let share = (used + frameworks[number].offered).dominantShare(of: total)
-      shares[row.info.qualifiedID.text] = SharePair(
-        share: min(1, share),
+    var frameworks: [String: SharePair] = [:]
+    for number in table.live {
+      frameworks[table[number].info.qualifiedID.text] = SharePair(
+        share: use.share(ofFramework: number),
         fairShare: fairShares.frameworks[number] ?? 0
       )
     }
-    frameworkShares.recordShares(shares, at: now)
-    userShares.recordShares(allocation.competingUsers(fairShares).mapValues { $0.now }, at: now)
+    frameworkShares.recordShares(frameworks, at: now)
+    userShares.recordShares(allocation.competingUsers(use, fairShares).mapValues { $0.now }, at: now)
   }
 
   func history(ofRole name: String, at now: Instant) -> ShareHistory {
@@ -97,22 +88,14 @@ struct UsageRecorder: Sendable {
 
 extension AllocatorView {
   /// The users whose tasks hold resources or wait for their turn.
-  func competingUsers(_ fairShares: FairShares) -> [String: UserView] {
+  func competingUsers(_ use: CurrentUse, _ fairShares: FairShares) -> [String: UserView] {
     let users = cluster.state.jobs.users
-    let total = cluster.total
     let competing = users.all.filter {
       users[$0].used != .zero || users[$0].pendingCount > 0 && queue.ready.hasOwnQueue($0)
     }
-    let waitingPart = waitingFraction
     return competing.reduce(into: [:]) { views, user in
-      // Tasks in backlogs are charged, but hold nothing yet.
-      let used = users[user].jobUses.reduce(cluster.chargedUse(of: user)) {
-        $0 - $1.unstarted.scaled(by: waitingPart)
-      }
-      let pair = SharePair(
-        share: min(1, used.dominantShare(of: total)),
-        fairShare: fairShares.users[user] ?? 0
-      )
+      let used = use.used(byUser: user)
+      let pair = SharePair(share: use.share(of: used), fairShare: fairShares.users[user] ?? 0)
       views[users[user].name] = UserView(name: users[user].name, used: used, now: pair)
     }
   }
