@@ -26,8 +26,8 @@ JOBS = {
 # The sums of these requests, for the cluster and for each node with its rack. One task of `train` waits.
 CLUSTER = {"cpus": (6, 16), "gpu": (6.5, 8), "fpga": (1, 4)}
 NODES = [{"cpus": (4, 8), "gpu": (4, 4), "fpga": (0, 2)}, {"cpus": (2, 8), "gpu": (2.5, 4), "fpga": (1, 2)}]
-# This line of `reeve top` depends on the measurements that the nodes have sent so far.
-MEASURED_USE = "(in use .*\\n)?"
+# This line of `reeve top` appears with the first measurement of a node.
+MEASURED_USE = r"in use [\d.]+ CPUs, [\d.]+ ?[KMG]iB memory\n"
 PART = """Math.abs([...document.querySelectorAll(arguments[0])]
     .reduce((sum, each) => sum + each.offsetWidth / each.parentNode.offsetWidth, 0) - arguments[1]) < 0.02"""
 
