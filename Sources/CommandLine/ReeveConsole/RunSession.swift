@@ -49,6 +49,8 @@ package struct RunSession: Sendable {
     /// The terminal is lost. The job isn't cancelled, because another client may have attached.
     case detached(RunInterruption)
     case ended(LogsEnd)
+    /// The job has ended, and the rest of its output can't be written.
+    case endedUnread(OutputError)
     case failed(any Error)
     /// The submission isn't answered in time after an interruption.
     case unanswered
@@ -126,11 +128,15 @@ package struct RunSession: Sendable {
           interruption = reason
           ignoresSignalsUntil = ContinuousClock.now + Self.repeatDelayMax
           if let id { cancel(id) } else { limitSubmission() }
+          if case .outputLost(let loss) = reason, let id { awaitEnd(of: id, after: loss) }
           if case .signal = reason {
             StandardError.write("\nreeve: cancelling the job. Interrupt again to stop waiting for its end\n")
           }
         case .detached(let reason): return leave(id, reason)
         case .ended(let end): return try await status(of: end, interruption)
+        case .endedUnread(let loss):
+          loss.report()
+          return loss.status
         case .failed(let error):
           guard let interruption else { throw error }
           StandardError.write("reeve: \(Refusal(error)?.text ?? "\(error)")\n")
@@ -204,6 +210,14 @@ package struct RunSession: Sendable {
       do { try await client.cancel(id.text) } catch {
         events.post(.failed(error))
       }
+    }
+  }
+
+  /// Waits for the job instead of its output, which can take minutes longer to arrive.
+  private func awaitEnd(of id: JobID, after loss: OutputError) {
+    start {
+      try await client.wait(for: id.text)
+      return .endedUnread(loss)
     }
   }
 
