@@ -214,10 +214,12 @@ package struct RunSession: Sendable {
   }
 
   /// Waits for the job instead of its output, which can take minutes longer to arrive.
+  ///
+  /// If an outage ends this wait, the end of the output still comes.
   private func awaitEnd(of id: JobID, after loss: OutputError) {
-    start {
+    Task {
       try await client.wait(for: id.text)
-      return .endedUnread(loss)
+      events.post(.endedUnread(loss))
     }
   }
 
