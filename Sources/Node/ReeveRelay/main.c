@@ -36,6 +36,10 @@ static int hold(char **words) {
   // A core file of the relay would be of no use.
   prctl(PR_SET_DUMPABLE, 0);
   signal(WTERMSIG(status), SIG_DFL);
+  sigset_t fatal;
+  sigemptyset(&fatal);
+  sigaddset(&fatal, WTERMSIG(status));
+  sigprocmask(SIG_UNBLOCK, &fatal, NULL);
   raise(WTERMSIG(status));
   return EXIT_SIGNAL_BASE + WTERMSIG(status);
 }

@@ -38,12 +38,21 @@ static int listener = -1;
 static char **held_words;
 static int64_t hang_up_at_ms = NEVER, kill_at_ms = NEVER;
 static bool has_killed;
+static bool is_stopping;  // the task has got SIGTERM
 static struct flush flush = {.inputs = &child.input_inode, .input_count = 1};
 
 static int64_t now_ms(void) {
   struct timespec now;
   clock_gettime(CLOCK_MONOTONIC, &now);
   return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/// Leaves a signal to `take_signal`.
+static void block_signal(int number) {
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  sigaddset(&blocked, number);
+  sigprocmask(SIG_BLOCK, &blocked, NULL);
 }
 
 // MARK: Clients
@@ -98,7 +107,7 @@ static bool start(struct frame frame) {
   if (client.has_started && child.pid == 0) {
     if (*type != 0) setenv("TERM", type, true);
     // When the task is stopped, its terminal must last for the grace period.
-    if (held_words != NULL) signal(SIGTERM, SIG_IGN);
+    if (held_words != NULL) block_signal(SIGTERM);
     child_start(held_words != NULL ? held_words : words, frame.body[0] != 0 ? &size : NULL);
   }
   free(words);
@@ -151,6 +160,7 @@ static void write_input(void) {
 static void read_output(int stream) {
   static unsigned char chunk[CHUNK_BYTES];
   ssize_t count = read(child.outputs[stream], chunk, sizeof chunk);
+  if (count > 0 && !client.has_started) return;
   if (count > 0) frame_add(&unsent, stream == 0 ? FRAME_OUTPUT : FRAME_ERROR, chunk, (uint32_t)count);
   else if (count == 0 || errno != EAGAIN || has_killed) close_file(&child.outputs[stream]);
 }
@@ -186,9 +196,17 @@ static void meet_deadlines(void) {
   has_killed = true;
 }
 
+static void take_signal(int signals) {
+  struct signalfd_siginfo arrived;
+  if (read(signals, &arrived, sizeof arrived) <= 0) return;
+  if (arrived.ssi_signo == SIGTERM) is_stopping = true;
+  else child_reap();
+}
+
 /// Output is read only when the client has taken the previous one.
+/// Without a client, a stopping task's output is dropped, because a blocked write would delay its end.
 static void turn(int signals) {
-  bool reads = client.has_started && unsent.length == 0;
+  bool reads = client.has_started ? unsent.length == 0 : is_stopping;
   enum { FROM, TO, LISTENER, SIGNALS, INPUT, OUTPUTS, COUNT = OUTPUTS + 2 };
   struct pollfd files[COUNT] = {
       {client.from, received.length < QUEUE_BYTES ? POLLIN : 0, 0},
@@ -200,8 +218,9 @@ static void turn(int signals) {
       {reads ? child.outputs[1] : -1, POLLIN, 0},
   };
   int64_t deadline = hang_up_at_ms < kill_at_ms ? hang_up_at_ms : kill_at_ms, left = deadline - now_ms();
-  poll(files, COUNT, (reads && has_killed) || left < 0 ? 0 : deadline == NEVER ? -1 : (int)left);
-  if (files[SIGNALS].revents != 0 && read(signals, &(struct signalfd_siginfo){0}, sizeof(struct signalfd_siginfo)) > 0) child_reap();
+  bool drains = reads && has_killed && has_open_output();
+  poll(files, COUNT, drains || left < 0 ? 0 : deadline == NEVER ? -1 : (int)left);
+  if (files[SIGNALS].revents != 0) take_signal(signals);
   bool is_connected = (files[TO].revents & ~POLLOUT) == 0 && (files[FROM].revents == 0 || queue_read(&received, client.from));
   // Each write can make room for a frame that has waited.
   for (size_t before = SIZE_MAX; is_connected && before != received.length + input.length; write_input()) {
@@ -234,11 +253,13 @@ static void send_exit(void) {
 static void serve(void) {
   signal(SIGPIPE, SIG_IGN);
   signal(SIGCHLD, SIG_DFL);
-  sigset_t exits;
-  sigemptyset(&exits);
-  sigaddset(&exits, SIGCHLD);
-  sigprocmask(SIG_SETMASK, &exits, NULL);
-  int signals = signalfd(-1, &exits, SFD_CLOEXEC | SFD_NONBLOCK);
+  sigset_t watched;
+  sigemptyset(&watched);
+  sigaddset(&watched, SIGCHLD);
+  sigprocmask(SIG_SETMASK, &watched, NULL);
+  // SIGTERM still ends the relay until it is blocked.
+  sigaddset(&watched, SIGTERM);
+  int signals = signalfd(-1, &watched, SFD_CLOEXEC | SFD_NONBLOCK);
   if (signals < 0) fail("wait for signals");
   while (!child.has_ended || (client.from >= 0 && (has_open_output() || !has_killed))) turn(signals);
   child_kill_all();

@@ -35,6 +35,8 @@ enum { CARRIED_NUMBER_SHIFT = 8, CARRIED_TARGET_SHIFT = 16 };
 // The names of the step server's processes. The second one is that of a member, once it passes signals on.
 #define STEP_NAME "reeve-step"
 #define STEP_MEMBER_NAME "reeve-step-main"
+// The name of the process that holds a terminal.
+#define RELAY_NAME "reeve-relay"
 // The soft RLIMIT_LOCKS of a rank. Linux ignores this limit, and keeps it across exec. A variable can't be the mark,
 // because a user chooses the size of the environment, and can make its pages block their reader.
 #define RANK_MARK(pid) ((1ULL << 30) + (pid))
@@ -251,6 +253,8 @@ static inline bool status_has_signals(const char *status, const char *label, uin
 /// Whether the process takes a signal with sigwait(3) or signalfd(2), instead of a handler.
 static inline bool process_awaits(pid_t pid, const char *status, int number) {
   if (strstr(status, "Name:\t" STEP_MEMBER_NAME "\n") == status) return true;
+  // The relay only notes SIGTERM, and ends with its command.
+  if (strstr(status, "Name:\t" RELAY_NAME "\n") == status) return false;
   char place[64];
   process_read(pid, "wchan", place, sizeof place);
   // During sigwait, the kernel shows the awaited signals as unblocked.

@@ -12,7 +12,7 @@ static inline bool process_is_called(pid_t pid, const char *prefix) {
 }
 
 static inline bool process_is_wrapper(pid_t pid) {
-  return process_is_called(pid, STEP_NAME) || process_is_called(pid, "reeve-relay\n");
+  return process_is_called(pid, STEP_NAME) || process_is_called(pid, RELAY_NAME "\n");
 }
 
 /// The RANK_MARK that a process has set or inherited. 0: none.

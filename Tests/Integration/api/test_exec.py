@@ -216,6 +216,17 @@ def test_a_terminated_client_restores_its_terminal(words):
     await_no_guests()
 
 
+def test_a_stopping_task_can_write_to_a_terminal_that_has_lost_its_client():
+    terminal = shell("run", "--id", "deserted", "--grace", "1h")
+    terminal.type("exec sh -c 'trap \"seq 200000 && touch cleaned\" TERM; echo $((6 * 7)) ready; sleep 4321 & wait'\n")
+    terminal.expect("42 ready")
+    terminal.process.kill()
+    terminal.process.wait()
+    cluster.reeve("cancel", "deserted")
+    assert cluster.try_reeve("wait", "deserted").returncode == 143
+    assert (cluster.directory / "cleaned").exists()
+
+
 def test_a_command_without_pty_leaves_the_terminal_alone():
     for words in ["run"], ["exec", "host"]:
         assert Terminal("reeve", *words, "--", "true", **cluster.defaults).finish() == 0
