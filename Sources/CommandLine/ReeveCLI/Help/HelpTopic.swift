@@ -33,6 +33,7 @@ struct HelpTopic: Sendable {
       ("126", "The task's program isn't executable"),
       ("127", "The task's program was not found"),
       ("\(ExitStatus.interrupted)", "You pressed Ctrl-C"),
+      ("141", "The reader of a pipe has ended, as `head` does"),
     ],
     note: """
       `reeve run` exits with the code of its task, or with 128 + n after signal n.
