@@ -20,7 +20,7 @@ struct IdleNodeCheck: Sendable {
   private struct Wait: Sendable {
     var since: Instant
     var explainedAt: Instant
-    /// The last time at which a reservation or a limit forbade the start. A delay can only begin afterwards.
+    /// The last time at which a reservation, a limit or an awaited node forbade the start. A delay can only begin afterwards.
     var forbiddenAt: Instant
   }
 
@@ -79,7 +79,7 @@ struct IdleNodeCheck: Sendable {
       ) {
         tally[mark] += 1
         fits[fit]?.explainedAt = cluster.now
-        if mark != .idleForDelay { fits[fit]?.forbiddenAt = cluster.now }
+        if mark != .idleForDelay || reason == .awaitsNode { fits[fit]?.forbiddenAt = cluster.now }
       } else if wait.explainedAt + Self.unexplainedMax <= cluster.now {
         return "task \(task + 1) has fitted on \(node.name) since \(wait.since.seconds) s: "
           + explanation.sentence

@@ -88,16 +88,26 @@ struct PassingCheck: Sendable {
     let task = cluster.ledger.tasks[index]
     // A launch may be on a silent node. It returns to the queue only when that node is lost.
     guard task.state != .assigned || !cluster.hasUnsettledNode else { return false }
+    let amounts = limitedAmounts(of: task, in: cluster)
     return !task.state.isTerminal
-      && cluster.ledger.users[task.user]?.allows(
-        cluster.ledger.limitedUse(of: task.user) + task.limitedAmounts
-      ) != false
+      && cluster.ledger.users[task.user]?.allows(cluster.ledger.limitedUse(of: task.user) + amounts) != false
       && cluster.queueRoles.allSatisfy {
-        $0.name != task.role || $0.allows(endlessUsage(of: $0, in: cluster), and: task.limitedAmounts)
+        $0.name != task.role || $0.allows(endlessUsage(of: $0, in: cluster), and: amounts)
       }
       && cluster.suitableNodes(for: task.shape).filter {
         $0.fits(task.shape, beside: $0.processes.filter(\.isEndless))
       }.suffice(for: task.shape)
+  }
+
+  /// The amounts that a task adds to limits. An exclusive task counts as the largest node.
+  private func limitedAmounts(of task: ReferenceLedger.LedgerTask, in cluster: SettledCluster) -> ResourceSet
+  {
+    var amounts = task.limitedAmounts
+    guard task.template.placement.isExclusive else { return amounts }
+    for node in cluster.nodes {
+      amounts.standard = amounts.standard.maximum(node.total * task.template.nodes)
+    }
+    return amounts
   }
 
   /// The part of a role's limit that endless tasks use. The master doesn't wait for it.
