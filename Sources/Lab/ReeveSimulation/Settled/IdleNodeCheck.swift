@@ -20,7 +20,7 @@ struct IdleNodeCheck: Sendable {
   private struct Wait: Sendable {
     var since: Instant
     var explainedAt: Instant
-    /// The last time at which a reservation, a limit or an awaited node forbade the start. A delay can only begin afterwards.
+    /// When a reservation, a limit or an awaited node last forbade the start. A delay begins afterwards.
     var forbiddenAt: Instant
   }
 
