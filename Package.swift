@@ -451,7 +451,6 @@ let package = Package(
         "ReeveReplication", "ReeveFaults", "ReeveSimulation", "ReeveTestSupport",
         "ReeveAPI", "ReeveCommandClient", "ReeveOutput", swiftProtobuf,
       ],
-      exclude: ["TrackRecord.md"],
       swiftSettings: tests
     ),
     .testTarget(

@@ -24,7 +24,6 @@ GUESTS = {
     ROOT / "CHANGELOG.md": "changelog.md",
     ROOT / "CONTRIBUTING.md": "contributing.md",
     ROOT / "Examples/README.md": "examples.md",
-    ROOT / "Tests/ChaosTests/TrackRecord.md": "track-record.md",
     ROOT / "Tests/KnownFaults.md": "known-faults.md",
 }
 
