@@ -200,7 +200,7 @@ def main(programs, *options):
                 print(f"Stop it:  kill {demo.up.pid}\nIts files and the picture stay in {workspace.path}.", flush=True)
                 workspace.is_kept = True
             else:
-                print(f"Next, follow the quickstart in README.md with these programs:\n\n    {export}")
+                print(f"Next, run the first job of README.md with these programs:\n\n    {export}")
         except (Failure, subprocess.SubprocessError) as failure:
             sys.exit(f"demo: {failure}")
 
