@@ -1,9 +1,10 @@
-"""Compares the public API and the internal protocol with the list of its last release.
+"""Compares the public API and the stored messages with the list of their releases.
 
 The list has one line for each fact that a client can depend on. A later API may add lines. It must not change or
-remove any, so a number can never get a second meaning.
+remove any, so a number can never get a second meaning. The rest of the internal protocol can change freely.
 """
 import argparse
+import subprocess
 import sys
 import tempfile
 from importlib.resources import files
@@ -13,7 +14,12 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from grpc_tools import protoc
 
 Field = descriptor_pb2.FieldDescriptorProto
-HEADER = "# The public API and the internal protocol of the last release. Don't edit this file: `Scripts/check-api --release` writes it.\n"
+HEADER = "# The released public API and stored messages. Don't edit this file: `Scripts/check-api --release` adds to it.\n"
+INTERNAL_PACKAGE = "reeve.internal.v1"
+# The messages of these internal files outlive a process. Released client libraries send those of task.proto.
+FROZEN_FILES = ["attempt.proto", "journal.proto", "snapshot.proto", "storage.proto", "task.proto"]
+# The store has these messages as plain bytes, so no field names their type.
+FROZEN_MESSAGES = ["EndDetail"]
 
 
 def compile_protos(root: Path, folder: str = "api") -> descriptor_pb2.FileDescriptorSet:
@@ -30,21 +36,43 @@ def describe(root: Path) -> dict[str, str]:
     descriptors, pool, facts = compile_protos(root, "*"), descriptor_pool.DescriptorPool(), {}
     for file in descriptors.file:
         pool.Add(file)
+    frozen = frozen_types(descriptors, pool)
     for file in descriptors.file:
-        if not file.name.startswith("reeve/"):
+        if file.package == INTERNAL_PACKAGE:
+            messages = [message for message in file.message_type if message.name in frozen]
+            enums = [enum for enum in file.enum_type if enum.name in frozen]
+            add_types(facts, messages, enums, "internal.", Path(file.name).name)
+        if not file.name.startswith("reeve/api/"):
             continue
         facts[f"file {file.name}"] = f"package {file.package}"
         for option, value in file.options.ListFields():
             facts[f"option {file.name} {option.name}"] = str(value)
         for field in file.extension:
             facts[f"extension {field.extendee[1:]} {field.number}"] = describe_field(field, None)
-        scope = "internal." if file.package.startswith("reeve.internal") else ""
-        add_types(facts, file.message_type, file.enum_type, scope, Path(file.name).name)
+        add_types(facts, file.message_type, file.enum_type, "", Path(file.name).name)
         for service in file.service:
-            facts[f"service {scope}{service.name}"] = f"in {Path(file.name).name}"
+            facts[f"service {service.name}"] = f"in {Path(file.name).name}"
             for method in service.method:
-                add_method(facts, f"{scope}{service.name}.{method.name}", method, pool)
+                add_method(facts, f"{service.name}.{method.name}", method, pool)
     return facts
+
+
+def frozen_types(descriptors, pool) -> set[str]:
+    """Returns the top-level names of the frozen internal messages, and of all types that they contain."""
+    waiting = [
+        pool.FindMessageTypeByName(f"{file.package}.{message.name}")
+        for file in descriptors.file
+        for message in file.message_type
+        if file.package == INTERNAL_PACKAGE and (Path(file.name).name in FROZEN_FILES or message.name in FROZEN_MESSAGES)
+    ]
+    found = set()
+    while waiting:
+        message = waiting.pop()
+        if message.full_name not in found:
+            found.add(message.full_name)
+            found.update(field.enum_type.full_name for field in message.fields if field.enum_type)
+            waiting += [field.message_type for field in message.fields if field.message_type]
+    return {short(f".{name}").partition(".")[0] for name in found if name.startswith(INTERNAL_PACKAGE)}
 
 
 def add_types(facts, messages, enums, scope, file):
@@ -103,19 +131,46 @@ def breaking_changes(released: dict[str, str], current: dict[str, str]) -> list[
 
 
 def read(path: Path) -> dict[str, str]:
-    return dict(line.split(": ", 1) for line in path.read_text().splitlines() if not line.startswith("#"))
+    return parse(path.read_text())
+
+
+def parse(text: str) -> dict[str, str]:
+    return dict(line.split(": ", 1) for line in text.splitlines() if not line.startswith("#"))
+
+
+def git(directory: Path, *words: str) -> str:
+    return subprocess.run(["git", "-C", directory, *words], capture_output=True, text=True, check=True).stdout
+
+
+def committed_public_facts(path: Path, first_commit: str) -> dict[str, str]:
+    """Returns each public line that the list has had since a commit. Its oldest form counts."""
+    try:
+        later_commits = git(path.parent, "rev-list", f"{first_commit}..HEAD", "--", path.name).split()
+    except subprocess.CalledProcessError:
+        print(f"skipped the history of {path}: this clone lacks the commit {first_commit}", file=sys.stderr)
+        return {}
+    facts = {}
+    for commit in [*later_commits, first_commit]:
+        facts |= parse(git(path.parent, "show", f"{commit}:./{path.name}"))
+    return {key: fact for key, fact in facts.items() if not key.split()[1].startswith(("internal.", "reeve/internal/"))}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--release", action="store_true", help="record the API if it is compatible")
+    parser.add_argument("--since", metavar="COMMIT", help="the list must keep each public line of this and later commits")
     parser.add_argument("protos", type=Path)
     parser.add_argument("released", type=Path)
     arguments = parser.parse_args()
-    current = describe(arguments.protos)
-    changes = breaking_changes(read(arguments.released), current)
+    current, released = describe(arguments.protos), read(arguments.released)
+    committed = committed_public_facts(arguments.released, arguments.since) if arguments.since else {}
+    if edits := breaking_changes(committed, released):
+        print(f"{arguments.released} has lost released lines:", *edits, sep="\n  ", file=sys.stderr)
+        print("hint: restore these lines, because the public API can only grow", file=sys.stderr)
+        return 1
+    changes = breaking_changes(released, current)
     if changes:
-        print("These changes break clients, processes or files of the last release:", *changes, sep="\n  ", file=sys.stderr)
+        print("These changes break clients or stored data of a release:", *changes, sep="\n  ", file=sys.stderr)
         print("hint: keep the old element, mark it as deprecated, and add a new one", file=sys.stderr)
         return 1
     if arguments.release:

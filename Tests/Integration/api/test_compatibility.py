@@ -8,6 +8,7 @@ from pathlib import Path
 
 import compatibility
 import pytest
+from released.release import Release
 
 pytestmark = pytest.mark.api
 
@@ -74,6 +75,26 @@ COMPATIBLE = {
     "new comment": ("message Order", "// An order.\nmessage Order"),
 }
 
+INTERNAL = {
+    "journal.proto": 'import "reeve/internal/v1/session.proto"; message Fact { Order order = 1; bool synced = 2; }',
+    "session.proto": """
+        service Session { rpc Open(Hello) returns (Hello); }
+        message Hello { Order order = 1; int32 load = 2; }
+        message Order { map<string, Item> items = 1; bool paid = 2; }
+        message Item { Colour colour = 1; string name = 2; }
+        enum Colour { NONE = 0; RED = 1; }
+        message EndDetail { int32 signal = 1; }
+    """,
+}
+# A text to remove from the internal files, and the element that must be reported.
+STORED = {
+    "bool synced = 2;": "field internal.Fact 2",
+    "bool paid = 2;": "field internal.Order 2",
+    "string name = 2;": "field internal.Item 2",
+    "RED = 1;": "value internal.Colour 1",
+    "int32 signal = 1;": "field internal.EndDetail 1",
+}
+
 
 class CompatibilityTests(unittest.TestCase):
     def setUp(self):
@@ -99,13 +120,27 @@ class CompatibilityTests(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(compatibility.breaking_changes(self.released, self.describe(old, new)), [])
 
-    def test_the_internal_protocol_is_recorded_apart(self):
-        path = self.root / "reeve/internal/v1/shop.proto"
-        path.parent.mkdir(parents=True)
-        path.write_text('syntax = "proto3"; package reeve.internal.v1; message Order { bool paid = 2; }')
-        facts = compatibility.describe(self.root)
-        self.assertEqual(compatibility.breaking_changes(self.released, facts), [])
-        self.assertEqual(facts["field internal.Order 2"], "bool paid, JSON paid")
+    def describe_internal(self, old, new):
+        folder = self.root / "reeve/internal/v1"
+        folder.mkdir(parents=True, exist_ok=True)
+        self.assertIn(old, "".join(INTERNAL.values()))
+        for name, text in INTERNAL.items():
+            (folder / name).write_text(f'syntax = "proto3"; package reeve.internal.v1; {text.replace(old, new, 1)}')
+        return compatibility.describe(self.root)
+
+    def test_stored_messages_and_their_contents_are_frozen(self):
+        released = self.describe_internal("", "")
+        self.assertEqual(compatibility.breaking_changes(self.released, released), [])
+        for old, element in STORED.items():
+            with self.subTest(old):
+                changes = compatibility.breaking_changes(released, self.describe_internal(old, ""))
+                self.assertEqual([change.partition(" was removed")[0] for change in changes], [element])
+
+    def test_the_other_internal_messages_can_change(self):
+        released = self.describe_internal("", "")
+        for old in ["int32 load = 2;", "service Session { rpc Open(Hello) returns (Hello); }"]:
+            with self.subTest(old):
+                self.assertEqual(self.describe_internal(old, ""), released)
 
     def test_a_breaking_change_fails_and_cannot_be_released(self):
         record = self.root / "released.txt"
@@ -118,3 +153,47 @@ class CompatibilityTests(unittest.TestCase):
         self.assertEqual(result.returncode, 1)
         self.assertIn("field Order 2 was removed", result.stderr)
         self.assertEqual(compatibility.read(record), self.released)
+
+    def release(self, *options):
+        command = [sys.executable, compatibility.__file__, "--release", *options, self.root, self.root / "released.txt"]
+        return subprocess.run(command, capture_output=True, text=True)
+
+    def commit(self):
+        compatibility.git(self.root, "add", "released.txt")
+        compatibility.git(self.root, "-c", "user.name=Ada", "-c", "user.email=ada@localhost", "commit", "-m", "Release")
+        return compatibility.git(self.root, "rev-parse", "HEAD").strip()
+
+    def test_a_released_line_cannot_be_dropped_by_recording_anew(self):
+        record = self.root / "released.txt"
+        record.touch()
+        compatibility.git(self.root, "init")
+        self.assertEqual(self.release().returncode, 0)
+        first_commit = self.commit()
+        self.describe("message Unused {}", "message Unused {} message Later {}")
+        self.assertEqual(self.release("--since", first_commit).returncode, 0)
+        self.commit()
+
+        self.describe("int32 count", "int64 count")
+        record.write_text("")
+        self.assertEqual(self.release("--since", first_commit).returncode, 1)
+        self.assertEqual(record.read_text(), "")
+
+        self.assertEqual(self.release().returncode, 0)
+        self.commit()
+        result = self.release("--since", first_commit)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("field Order 2 was changed", result.stderr)
+        self.assertIn("message Later was removed", result.stderr)
+
+    def test_a_missing_history_is_reported(self):
+        (self.root / "released.txt").touch()
+        result = self.release("--since", "0000000")
+        self.assertEqual(result.returncode, 0)
+        self.assertIn("lacks the commit 0000000", result.stderr)
+
+
+@pytest.mark.skipif(not Release.first().exists, reason=Release.first().skip_reason)
+def test_the_list_has_the_whole_api_of_the_first_release(tmp_path):
+    Release.first().extract(tmp_path, "proto")
+    facts = compatibility.describe(tmp_path / "proto")
+    assert compatibility.breaking_changes(facts, compatibility.read(PROTOS / "released-api.txt")) == []
