@@ -82,6 +82,18 @@ need_libreeve() {
   need protoc-c protobuf-c-compiler
 }
 
+need_linters() {
+  # clang-tidy reads the headers of all libraries.
+  need_build_tools
+  need_libreeve
+  need /usr/share/doc/python3-venv python3-venv
+  need clang-format-19 clang-format-19
+  need clang-tidy-19 clang-tidy-19
+  need /usr/bin/eslint eslint
+  need shellcheck shellcheck
+  need shfmt shfmt
+}
+
 # Installs the marked packages. If the machine has a problem, lists all problems and exits with 2 before any change.
 install_missing() {
   local sudo= problem

@@ -128,7 +128,7 @@ class Plan:
                 [swift(name, width=1) for name in ("style", "style-commands", "unit")]
                 + [swift(name) for name in ("unit-files", "unit-calls", "etcd")],
                 [
-                    shell("style-format", "swift format lint --strict -r Package.swift Sources Tests"),
+                    shell("style-lint", "Scripts/lint"),
                     shell("style-warnings", f"Scripts/runners/check-warnings {package}", [*ALL_PROGRAMS, *all_tests()]),
                     shell("style-hardening", f"Scripts/runners/check-hardening {package}", ALL_PROGRAMS),
                     shell("style-foundation", f"Scripts/runners/check-foundation {package}", ALL_PROGRAMS),
