@@ -25,8 +25,8 @@ def clang_tidy_calls(paths: list[str], scratch: Path) -> list[Call]:
         # SwiftPM keeps the public headers of a target there.
         own_flags = [f"-I{Path(path).parent / 'include'}"]
         if path.endswith(".h"):
-            # Other files use the functions and constants of a header.
-            own_flags += ["-xc-header", "-Wno-unused-function", "-Wno-unused-const-variable"]
+            # The files that include a header define this macro, and use its functions and constants.
+            own_flags += ["-xc-header", "-D_GNU_SOURCE=", "-Wno-unused-function", "-Wno-unused-const-variable"]
         calls.append(Call("clang-tidy", ["clang-tidy-19", "--quiet", f"./{path}", "--", *flags, *own_flags]))
     return calls
 

@@ -9,22 +9,28 @@ ROOT = Path(__file__).resolve().parents[2]
 
 
 class Checkout:
-    """Runs Git with a copy of the index in `scratch`, so that the user's index stays as it is."""
+    """Stages the working tree in an index of its own, so that Git also finds a move to an untracked path.
+
+    The index and the new objects are in `scratch`, and the user's repository stays as it is.
+    """
 
     def __init__(self, scratch: Path) -> None:
         self.environment = dict(os.environ)
-        if (ROOT / ".git").exists():
-            index = ROOT / self.git("rev-parse", "--git-path", "index").rstrip("\n")
-            if index.exists():
-                # Git compares the time of the index with that of each file.
-                shutil.copy2(index, scratch / "index")
-        else:
+        if not (ROOT / ".git").exists():
             # A source archive gets an empty repository, so that .gitignore and .gitattributes apply.
             self.environment.update(GIT_DIR=str(scratch / "repository"), GIT_WORK_TREE=str(ROOT))
             self.git("init", "--quiet")
-        self.environment["GIT_INDEX_FILE"] = str(scratch / "index")
-        # Git then finds a move, also if the new path is untracked.
-        self.git("add", "--all", "--intent-to-add")
+        index, objects = self.git_path("index"), self.git_path("objects")
+        if index.exists():
+            # The copy keeps its time, because Git compares it with that of each file.
+            shutil.copy2(index, scratch / "index")
+        (scratch / "objects/info").mkdir(parents=True)
+        (scratch / "objects/info/alternates").write_text(f"{objects}\n")
+        self.environment.update(GIT_INDEX_FILE=str(scratch / "index"), GIT_OBJECT_DIRECTORY=str(scratch / "objects"))
+        self.git("add", "--all")
+
+    def git_path(self, name: str) -> Path:
+        return ROOT / self.git("rev-parse", "--git-path", name).rstrip("\n")
 
     def git(self, *arguments: str, stdin: str = "") -> str:
         output = subprocess.check_output(["git", *arguments], input=os.fsencode(stdin), cwd=ROOT, env=self.environment)
@@ -41,7 +47,7 @@ class Checkout:
 
     def files(self) -> list[str]:
         """Returns the regular files that Git doesn't ignore, relative to the root."""
-        paths = sorted(set(self.fields("ls-files")))
+        paths = self.fields("ls-files")
         return [path for path in paths if (ROOT / path).is_file() and not (ROOT / path).is_symlink()]
 
     def generated_files(self, paths: list[str]) -> set[str]:

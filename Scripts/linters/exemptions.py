@@ -65,7 +65,7 @@ def steps_since(checkout: Checkout, start: str) -> Iterator[list[Change]]:
     """
     commits = checkout.git("rev-list", "--reverse", "--topo-order", "--no-merges", f"{start}..HEAD")
     yield from parse_steps(checkout.fields("diff-tree", "--stdin", "-r", *DIFF_OPTIONS, stdin=commits))
-    yield from parse_steps(checkout.fields("diff-index", *DIFF_OPTIONS, "HEAD"))
+    yield from parse_steps(checkout.fields("diff-index", "--cached", *DIFF_OPTIONS, "HEAD"))
 
 
 def parse_steps(output: list[str]) -> list[list[Change]]:

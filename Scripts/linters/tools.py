@@ -50,7 +50,7 @@ TOOLS = [
         {Language.JAVASCRIPT},
         # Only Debian's own Node.js finds Debian's modules without this variable.
         "env NODE_PATH=/usr/share/nodejs /usr/bin/eslint",
-        "--no-eslintrc --no-ignore --config=Scripts/linters/eslint.yaml --format=unix",
+        "--no-eslintrc --no-ignore --config=Scripts/linters/eslint.json --format=unix",
     ),
     Tool("shfmt", {Language.SHELL}, "shfmt --indent=2 --case-indent", "--diff", "--write"),
     Tool("ShellCheck", {Language.SHELL}, "shellcheck"),
