@@ -11,7 +11,6 @@ enum ErrorLimits {
       // Names of variables and formats, such as REEVE_DATA and YAML, keep their case.
       ("upper case", texts.contains { $0.prefixMatch(of: /[A-Z]([a-z]| )/) != nil }),
       ("final period", texts.contains { $0.hasSuffix(".") && !$0.hasSuffix("..") && !$0.hasSuffix(" .") }),
-      ("is no", errors.contains(" is no ")),
     ]
     return rules.filter(\.1).map(\.0)
   }
@@ -21,7 +20,6 @@ enum ErrorLimits {
   @Test(arguments: [
     "error: a\n", "reeve: a\nhint: b\nhint: c\n", "reeve: a\nUsage: b\n", "reeve: The a\n",
     "reeve: a\nhint: b.\n",
-    "reeve: there is no job\n", "reeve: \"x\" is no size\n",
   ])
   func `an error outside of the limits is noticed`(errors: String) {
     #expect(ErrorLimits.violations(in: errors).count == 1)

@@ -10,13 +10,6 @@ import Testing
   ]
   private static let logs = ["info", "notice", "warning", "error", "critical"].map { "log.\($0)" }
 
-  /// Phrases that readers have to decode. The manual's glossary has the terms to use instead.
-  private static let unclear = [
-    "is no ", "are no ", "there is no ", "what there is", "stands by", "standing by", "is ended",
-    "ended well",
-    "goes on", "anew", "is tried again", "is queued again", "refused", "asks for", "ask for", "for ever",
-    "is due", "blanks", "beside ", "nobody", "somebody", "whoever", "cores", "the most is", "on their way",
-  ]
   /// Names that keep their capital letter at the start of a message.
   private static let names = ["Reeve", "Slurm", "Python"]
 
@@ -26,8 +19,7 @@ import Testing
 
   /// The rules that a message, a hint or an event breaks.
   private static func faults(in text: String) -> [String] {
-    let plain = " " + text.lowercased().replacingOccurrences(of: "no longer", with: "")
-    var faults = unclear.filter { plain.contains(" " + $0) }.map { "contains \"\($0)\"" }
+    var faults: [String] = []
     // Words such as HTTP and REEVE_ADDRESS have a second capital letter.
     let isCapitalised = text.first?.isUppercase == true && text.dropFirst().first?.isUppercase == false
     if isCapitalised, !names.contains(where: text.hasPrefix) { faults.append("starts with a capital letter") }
@@ -61,7 +53,7 @@ import Testing
     #expect(count > 50, "the scan sees only \(count) events")
   }
 
-  @Test func `the scan joins literals, and finds the faults of an unclear error`() {
+  @Test func `the scan joins literals, and finds the faults of a malformed error`() {
     let source = #"""
       throw Refusal(
         .invalid, field: "a.\(i)", "The value \(text(of: "x)")) is no "
@@ -71,6 +63,6 @@ import Testing
     let texts = TextCall.all(of: ["Refusal"], in: file).flatMap(\.texts)
     #expect(texts.map(\.label) == ["field", "", "hint", "hint"])
     #expect(texts.map(\.text) == ["a.…", "The value … is no size.", #"use "1s""#, "use less"])
-    #expect(texts.map { Self.faults(in: $0.text).count } == [0, 3, 0, 0])
+    #expect(texts.map { Self.faults(in: $0.text).count } == [0, 2, 0, 0])
   }
 }

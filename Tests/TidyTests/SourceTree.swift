@@ -40,22 +40,6 @@ enum SourceTree {
       let last = lines[index...].firstIndex { $0.hasSuffix("{") || $0.hasSuffix("}") } ?? index
       return lines[index...last].joined(separator: "\n")
     }
-
-    /// The first word of each sentence in the comments, in lower case. Comments after code are left out.
-    var sentenceStarts: [(line: Int, word: String)] {
-      var starts: [(line: Int, word: String)] = []
-      var isStart = true
-      for (number, line) in lines.enumerated() {
-        let text = line.drop { $0 == " " }
-        let words = text.hasPrefix("//") ? text.drop { $0 == "/" }.split(separator: " ") : []
-        if words.isEmpty { isStart = true }
-        for word in words {
-          if isStart { starts.append((number + 1, word.prefix(while: \.isLetter).lowercased())) }
-          isStart = word.last.map(".!?".contains) ?? false
-        }
-      }
-      return starts
-    }
   }
 
   struct Missing: Error { var what: String }

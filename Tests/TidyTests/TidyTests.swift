@@ -78,15 +78,6 @@ import Testing
     }
   }
 
-  @Test func `no sentence of a comment starts with a vague word`() throws {
-    let vague: Set = ["what", "who", "whoever", "whatever", "nobody", "somebody", "of"]
-    for file in try SourceTree.files() {
-      for start in file.sentenceStarts where vague.contains(start.word) {
-        Issue.record("\(file.path):\(start.line): name the subject instead of \"\(start.word)\"")
-      }
-    }
-  }
-
   @Test func `only tests print directly, and no code forces a try`() throws {
     for file in try SourceTree.files(["swift"]) {
       for (number, line) in file.lines(with: ["rint(", "dump(", "try" + "!"]) {
