@@ -356,6 +356,7 @@ REEVE_API int reeve_progress(reeve *, const struct reeve_work *);
 
 /// Ends the framework and kills its tasks. Its ID can then be used again. Its job gets the final state `state`.
 /// With `REEVE_PHASE_ANY`, it is failed if a task has failed, and otherwise completed.
+/// Until the reply is dispatched, other requests still succeed, but may get no reply of their own.
 /// The reply is the last event. If the connection breaks before the reply arrives, you may get `failed` instead.
 REEVE_API int reeve_tear_down(reeve *, enum reeve_phase state, uint64_t *serial);
 

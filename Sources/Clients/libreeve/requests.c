@@ -19,6 +19,8 @@ static int report(reeve *r, enum send_result result) {
           r, REEVE_FULL, "%zu bytes or more wait for the master; dispatch, and try again when replies have come",
           MESSAGE_BYTES_MAX);
     case SEND_OVER:
+      // The connection is ahead of the program, which may still be answering earlier events.
+      if (r->failure == NULL && !r->is_torn_down) return 0;
       return fail(
           r, REEVE_ENDED, "the session is over: %s", r->failure == NULL ? "the framework was torn down" : r->failure);
   }
@@ -357,5 +359,7 @@ int reeve_tear_down(reeve *r, enum reeve_phase state, uint64_t *serial) {
   Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
   up.request_case = REQUEST(TEAR_DOWN);
   up.tear_down = &tear_down;
-  return request(r, &up, serial);
+  status = request(r, &up, serial);
+  if (status == 0 && r->tear_down_serial == 0) r->tear_down_serial = up.serial;
+  return status;
 }

@@ -115,6 +115,12 @@ static void note_offers(reeve *r, const Reeve__Api__V1__OpenSessionResponse *dow
   }
 }
 
+static void note_tear_down(reeve *r, const Reeve__Api__V1__OpenSessionResponse *down) {
+  if (down->event_case != EVENT(REPLY) || r->tear_down_serial == 0 || down->reply->serial != r->tear_down_serial) return;
+  r->is_torn_down = down->reply->error == NULL;
+  r->tear_down_serial = 0;
+}
+
 static void tell(reeve *r, const struct news *news, struct acknowledgements *acknowledgements) {
   // Update IDs are valid only on their stream. The master repeats the updates of an earlier stream with new IDs.
   if (news->stream != r->stream) acknowledgements->count = 0;
@@ -122,6 +128,7 @@ static void tell(reeve *r, const struct news *news, struct acknowledgements *ack
   switch (news->kind) {
     case NEWS_MESSAGE:
       note_offers(r, news->down);
+      note_tear_down(r, news->down);
       incoming_tell(r, &r->callbacks, r->context, news->down, acknowledgements);
       break;
     case NEWS_AWAY:

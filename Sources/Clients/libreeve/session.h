@@ -14,6 +14,8 @@ struct reeve {
   uint64_t serial;  // the serial of the latest request
   uint64_t stream;  // the stream number of the last dispatched event
   bool is_dispatching;
+  uint64_t tear_down_serial;  // the serial of the teardown that awaits its reply. 0: none
+  bool is_torn_down;          // its reply has been dispatched
   char *failure;  // the reason why the session failed. NULL: it hasn't failed
   char error[1024];
 };

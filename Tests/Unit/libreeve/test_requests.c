@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "session.h"
 #include "story.h"
 #include "tests.h"
 
@@ -195,6 +196,13 @@ static void tasks_are_killed_written_to_and_asked_about(void) {
   story_end(&s);
 }
 
+static bool is_over(struct connection *connection) {
+  pthread_mutex_lock(&connection->lock);
+  bool result = connection->phase == OVER;
+  pthread_mutex_unlock(&connection->lock);
+  return result;
+}
+
 static void a_framework_that_was_torn_down_is_done(void) {
   struct story s;
   story_begin(&s);
@@ -207,10 +215,12 @@ static void a_framework_that_was_torn_down_is_done(void) {
   heard_free(up);
   say_reply(&s, serial, NULL, 0);
   master_end(&s.master, GRPC_STATUS_ABORTED, "gone");
-  expect(&s, "reply 1: 0 tasks");
-  // The stream ends shortly after the reply. Until then, requests return 0 but get no reply.
+  // The program may still answer earlier events when the stream has ended. That is no error before it has seen the reply.
+  while (!is_over(&s.r->connection)) usleep(1000);
   const char *task = "a";
-  while (reeve_kill(s.r, &task, 1, NULL) == 0) usleep(1000);
+  CHECK(reeve_kill(s.r, &task, 1, NULL) == 0);
+  expect(&s, "reply 1: 0 tasks");
+  CHECK(reeve_kill(s.r, &task, 1, NULL) == REEVE_ENDED);
   CHECK(strcmp(reeve_error(s.r), "the session is over: the framework was torn down") == 0);
   story_end(&s);
 }
