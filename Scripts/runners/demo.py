@@ -1,5 +1,6 @@
 """The steps of `Scripts/demo`. Each printed figure comes from an answer of the cluster."""
 
+import fcntl
 import json
 import os
 import shlex
@@ -12,10 +13,12 @@ from statistics import mean
 
 from workspace import ROOT, Workspace, descendants, remove_control_groups, send_signal
 
-# Each task waits before its work. Otherwise a fast machine would finish before the failures.
+# Each task waits before its work. Otherwise a fast machine would finish before the shares are measured.
 PAUSE_SECONDS = "0.6"
 NODE = ["--cpus", "2", "--memory", "1GiB"]
 VICTIM = "node-3"
+# One task for each CPU of the victim.
+VICTIM_TASKS = 2
 
 
 class Failure(Exception):
@@ -108,9 +111,14 @@ class Demo:
         self.show(f"Submitted the job. It ended after {seconds(job['submitted'], job['ended'])}.")
 
     def submit_picture(self):
+        """Its first tasks stay on the victim until the gate opens. At any speed, the job then outlasts that node."""
         (self.directory / "picture").mkdir()
-        job = subprocess.check_output([ROOT / "Examples/mandelbrot/make-job", self.directory / "picture", PAUSE_SECONDS])
-        (self.directory / "picture.json").write_bytes(job)
+        job = json.loads(subprocess.check_output([ROOT / "Examples/mandelbrot/make-job", self.directory / "picture", PAUSE_SECONDS]))
+        self.gate = open(self.directory / "gate", "w")
+        fcntl.flock(self.gate, fcntl.LOCK_EX)
+        for task in job["tasks"][:VICTIM_TASKS]:
+            task.update(command=f"flock --shared {self.gate.name} true; {task['command']}", prefer=[f"node={VICTIM}"])
+        (self.directory / "picture.json").write_text(json.dumps(job))
         reeve("submit", "--id", "picture", "-f", "picture.json")
         self.show(f"Submitted a job that computes a picture. The queue starts its {len(rows('ps', 'picture'))} tasks.")
 
@@ -142,7 +150,7 @@ class Demo:
         self.show(f"The master at {new['address']} leads now. The job and the framework continue.")
 
     def kill_node(self):
-        self.wait_for(f"a task on {VICTIM}", lambda: any(row["cpusFree"] == 0 for row in rows("nodes", name=VICTIM)))
+        self.wait_for(f"the tasks on {VICTIM}", lambda: len(rows("ps", "picture", node=VICTIM, state="running")) == VICTIM_TASKS)
         directory = self.data / "agent" / VICTIM
         # The parent of the supervisor is its guard, which would start another one.
         with open(f"/proc/{int((directory / 'spawn.pid').read_text())}/stat") as status:
@@ -152,6 +160,7 @@ class Demo:
         self.show(f"Killed {VICTIM} with all its processes.")
         self.wait_for(f"the loss of {VICTIM}", lambda: rows("nodes", name=VICTIM, state="lost"))
         remove_control_groups(directory)
+        self.gate.close()
         self.show(f"Its rack scheduler reports {VICTIM} as lost. The master requeues its tasks.")
 
     def check_results(self):
