@@ -20,14 +20,18 @@ extension ClusterTests.ParallelTests {
     /// On a busy machine, a fail-over can take longer than commands wait by default.
     fileprivate static let patience = "--connect-timeout=1h"
 
-    fileprivate static func run(_ store: Store, _ body: (TemporaryCluster) async throws -> Void) async throws
-    {
+    /// Unless a test waits for the end of a lease, it takes the longest one. Then only the test changes the leader.
+    fileprivate static func run(
+      _ store: Store,
+      lease: String = "60s",
+      _ body: (TemporaryCluster) async throws -> Void
+    ) async throws {
       try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
         switch store {
         case .files: try await cluster.start("--masters", "3")
         case .etcd:
           let etcd = try EtcdMembers(of: cluster)
-          try await cluster.start("--masters", "3", "--store", "etcd://\(etcd.addresses)/test")
+          try await cluster.start("--masters", "3", "--store", "etcd://\(etcd.addresses)/test?lease=\(lease)")
         }
         try await body(cluster)
       }
@@ -71,7 +75,7 @@ extension ClusterTests.ParallelTests {
     @Test(arguments: Store.allCases) func `a stopped leader is ended, and another master leads`(store: Store)
       async throws
     {
-      try await Self.run(store) { cluster in
+      try await Self.run(store, lease: "3s") { cluster in
         let leader = try await settled(cluster)[0]
         kill(leader.pid, SIGSTOP)
         let ended = try await cluster.reeve("run", Self.patience, "--", "true")
@@ -214,7 +218,7 @@ extension ClusterTests {
     )
       async throws
     {
-      try await Masters.run(store) { cluster in
+      try await Masters.run(store, lease: "3s") { cluster in
         let count = 2_000
         let command = "echo $REEVE_TASK_ID >> \(cluster.directory)/ran; sleep 0.02"
         try await cluster.submit(

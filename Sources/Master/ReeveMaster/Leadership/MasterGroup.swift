@@ -88,7 +88,7 @@ package struct MasterGroup: Sendable {
   /// Transfers the leadership to a standby. An empty address: to the healthiest one that is least behind.
   /// - Returns: The address of the next leader.
   func promote(_ address: String) async throws(Refusal) -> String {
-    let masterRecords = await records()
+    let masterRecords = await records(afterJoinOf: address)
     let standbys = masterRecords.dropFirst()
     guard address.isEmpty || address != masterRecords.first?.address else { return address }
     let successor =
@@ -123,6 +123,24 @@ package struct MasterGroup: Sendable {
       kill(getpid(), SIGTERM)
     }
     return successor.address
+  }
+
+  /// Lists the masters when a standby in etcd has reported its health, or when it has had the time for that.
+  ///
+  /// A standby registers again after each stall that outlasts its lease. Meanwhile, it is first missing and then
+  /// impaired, although it needs only a moment.
+  private func records(afterJoinOf address: String) async -> [MasterRecord] {
+    guard etcd != nil else { return await records() }
+    let deadline = ContinuousClock.now + Self.catchUpTime
+    while true {
+      // The lost ones are read first, so that a standby that returns in between is in one of the lists.
+      let isLost = await lostAddresses().contains(address)
+      let masterRecords = await records()
+      let standby = masterRecords.dropFirst().first { $0.address == address }
+      let isJoining = standby.map { $0.count == 0 } ?? isLost
+      guard isJoining, ContinuousClock.now < deadline, !Task.isCancelled else { return masterRecords }
+      try? await Task.sleep(for: .milliseconds(100))
+    }
   }
 
   /// Waits until a standby has read the entries so far. One that hangs would leave the cluster without a leader.

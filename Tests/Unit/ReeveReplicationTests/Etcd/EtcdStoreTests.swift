@@ -1,3 +1,4 @@
+import Foundation
 import ReeveEtcd
 import ReeveModel
 import ReeveReplication
@@ -9,10 +10,12 @@ import Testing
 @Suite("etcd: the lease and the journal", .serialized) struct EtcdStoreTests {
   private let etcd: EtcdMember
   private let store: EtcdStore
+  /// No test here lets a lease expire. The time limits of the calls grow with it.
+  private static let longLease = "lease=60s"
 
   init() async throws {
     etcd = try EtcdMember()
-    store = try etcd.store()
+    store = try etcd.store(options: "?\(Self.longLease)")
     var tries = 0
     while (try? await store.cluster(orElse: 7, token: "t")) == nil, tries < 200 {
       tries += 1
@@ -21,7 +24,19 @@ import Testing
   }
 
   private func master(_ port: Int) async throws -> EtcdLease {
-    try await EtcdLease.registerStandby(at: "127.0.0.1:\(port)", in: store)
+    try await Self.register("127.0.0.1:\(port)", in: store)
+  }
+
+  /// Registers a master that renews its lease on a thread, as a real one does, until the test drops the lease.
+  private static func register(_ address: String, in store: EtcdStore) async throws -> EtcdLease {
+    let lease = try await EtcdLease.registerStandby(at: address, in: store)
+    Thread.detachNewThread { [weak lease] in
+      while lease?.isLost == false {
+        try? ReservedThreads.wait { [lease] in try await lease?.keepAlive() }
+        Thread.sleep(forTimeInterval: 0.5)
+      }
+    }
+    return lease
   }
 
   /// Random bytes, which can't be compressed.
@@ -88,8 +103,8 @@ import Testing
   }
 
   @Test func `a snapshot without enough space is refused, and the journal stays complete`() async throws {
-    let store = try etcd.store(options: "?quota=1KiB")
-    let lease = try await EtcdLease.registerStandby(at: "127.0.0.1:1", in: store)
+    let store = try etcd.store(options: "?quota=1KiB&\(Self.longLease)")
+    let lease = try await Self.register("127.0.0.1:1", in: store)
     #expect(try await lease.lead())
     let log = log(store)
     for position in 1...3 as ClosedRange<UInt64> { try await log.append([1], at: position, under: lease) }
@@ -114,7 +129,6 @@ import Testing
     try await onThread {
       Result {
         try checkJournal(seed: seed) {
-          lease.renew()
           let position = try ReservedThreads.wait { UInt64(try await Self.all(log).count) }
           return EtcdJournal(log, under: lease, position: position)
         }
@@ -127,7 +141,7 @@ import Testing
       Result {
         try checkLease { address in
           try ReservedThreads.wait {
-            let lease = try await EtcdLease.registerStandby(at: address, in: store)
+            let lease = try await Self.register(address, in: store)
             return try await lease.lead() ? lease : nil
           }
         }
@@ -135,9 +149,8 @@ import Testing
     }.get()
   }
 
-  /// Without optimisation, the largest append outlasts the lease.
-  @Test(.optimised) func `payloads of all sizes come back in order`() async throws {
-    // The largest one needs more than one answer. All are created first, because that outlasts a lease.
+  @Test(.slow) func `payloads of all sizes come back in order`() async throws {
+    // The largest one needs more than one answer.
     let payloads = [0, 1, 5_000, 3 << 20, 1 << 20, 15 << 20, 7].enumerated().map {
       payload($1, seed: UInt32($0))
     }
@@ -145,7 +158,6 @@ import Testing
     #expect(try await lease.lead())
     let log = log(store)
     for (i, payload) in payloads.enumerated() {
-      try await lease.keepAlive()
       try await log.append(payload, at: UInt64(i) + 1, under: lease)
     }
     #expect(try await Self.all(log) == payloads)
