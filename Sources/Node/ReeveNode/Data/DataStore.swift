@@ -29,7 +29,7 @@ package final class DataStore: Sendable {
   /// Opens the store and keeps the valid files of earlier agents.
   ///
   /// After a reboot, it verifies the checksum of every file, because the last writes may not have reached the
-  /// disk. Otherwise it only compares stamps.
+  /// disk. Otherwise it verifies only those with another stamp, such as all files of a copied directory.
   /// - Parameter directory: the node's directory. The store is its subdirectory `store`.
   /// - Throws: if the store can't be created or read.
   package init(directory: String) throws {
@@ -40,10 +40,10 @@ package final class DataStore: Sendable {
     var rows: [DataName: Row] = [:]
     for row in indexedFiles {
       let path = Self.object(row.held.item.name, in: self.directory)
-      guard FileStamp(path: path) == row.stamp, isOfThisBoot || Self.isWhole(path, row.held.item) else {
-        continue
-      }
-      rows[row.held.item.name] = Row(held: row.held, stamp: row.stamp, path: path, changes: .unknown)
+      guard let stamp = FileStamp(path: path),
+        isOfThisBoot && stamp == row.stamp || Self.isWhole(path, row.held.item)
+      else { continue }
+      rows[row.held.item.name] = Row(held: row.held, stamp: stamp, path: path, changes: .unknown)
     }
     try index.rewrite(rows.values.map { DataIndex.IndexedFile(held: $0.held, stamp: $0.stamp) })
     try GroupSync.shared.sync([self.directory])
