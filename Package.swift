@@ -424,7 +424,7 @@ let package = Package(
       name: "ReeveMasterTests",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveReplication", "ReeveRuntime", "ReeveMaster", "ReeveTestSupport",
-        "ReeveAPI", "ReeveJobFile", "ReeveGateway",
+        "ReeveAPI", "ReeveJobFile", "ReeveGateway", "ReeveWire",
       ] + protobuf,
       swiftSettings: tests
     ),

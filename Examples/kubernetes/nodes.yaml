@@ -2,8 +2,8 @@
 #
 # 1. Make the image. Scripts/package writes the Containerfile and the Debian package that it installs:
 #        Scripts/package && cd .build/packages
-#        docker build --tag registry.example.com/reeve:0.1.0 --file Containerfile .
-#        docker push registry.example.com/reeve:0.1.0
+#        docker build --tag registry.example.com/reeve:0.2.0 --file Containerfile .
+#        docker push registry.example.com/reeve:0.2.0
 # 2. Enter this image below, and create the objects:
 #        kubectl apply --filename nodes.yaml
 # 3. Give the pods an invitation. They wait until it exists:
@@ -56,7 +56,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: registry.example.com/reeve:0.1.0
+          image: registry.example.com/reeve:0.2.0
           args:
             - agent
             - --name=$(POD_NAME)

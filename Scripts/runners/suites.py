@@ -29,7 +29,7 @@ OPTIONAL = {
     "network": "nftables, Prometheus and root",
     "fuzz": "five minutes of CPU time",
     "sanitizers": "Docker and root",
-    "upgrade": "the programs of an earlier build, or the time for two more builds",
+    "upgrade": "the programs of the previous release, or the time to build them",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -106,7 +106,7 @@ class Plan:
 
     def upgrade(self):
         lane = self.pytest("upgrade", "-rA", jobs=2)
-        return lane if os.environ.get("REEVE_UPGRADE_FROM") else lane.wrapped(*after("Tests/Integration/upgrade/build-next"))
+        return lane if os.environ.get("REEVE_UPGRADE_FROM") else lane.wrapped(*after("Tests/Integration/upgrade/build-released"))
 
     def simulator(self):
         """The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave."""

@@ -12,7 +12,7 @@
 include ../../../Tests/Sanitizers/flags.mk
 BUILD ?= ../../../.build/libreeve
 PREFIX ?= /usr/local
-VERSION = 0.1.0
+VERSION = 0.2.0
 MAJOR = 0
 
 WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes

@@ -140,14 +140,6 @@ extension ClusterClient {
     try await change { try await $0.cluster.updatePolicy(.with { $0.policy = policy }, options: $0.options) }
   }
 
-  @concurrent package func confirmUpgrade(to version: String) async throws
-    -> Reeve_Api_V1_ConfirmUpgradeResponse
-  {
-    try await change {
-      try await $0.cluster.confirmUpgrade(.with { $0.version = version }, options: $0.options)
-    }
-  }
-
   /// Makes a standby master the leader. `nil`: the healthiest one that is least behind, and works.
   /// - Returns: Its address, once it leads.
   @concurrent package func promote(_ address: String?) async throws -> String {

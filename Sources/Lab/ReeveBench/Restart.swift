@@ -61,6 +61,7 @@ struct RestartScenario: Scenario {
   /// Writes a history of 300 days that a master's core has recorded turn by turn.
   private func write(_ ended: Int, tasksPerJob: Int, to data: String) throws {
     let files = try files(in: data)
+    _ = try files.append([.versionSet(ReleaseVersion.current.series)], at: .none)
     let jobs = ended / tasksPerJob
     let days = 300
     var load = MasterLoad()

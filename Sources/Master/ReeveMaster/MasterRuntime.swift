@@ -42,7 +42,6 @@ final class MasterRuntime: Sendable {
   let storage: ClusterStorage?
   let history: FileHistory
   let archive: JobArchive
-  let upgrade: ClusterUpgrade
   let keepFinished: TimeSpan
   let lookUps = DispatchQueue(label: "archive look-ups")
   let forecasts = ForecastQueue()
@@ -53,7 +52,7 @@ final class MasterRuntime: Sendable {
   let listeningGroup = LatestValue<(own: Address, group: MasterGroup)>()
   /// The addresses of the current masters, comma-separated, for clients, racks and nodes.
   let masterList = LatestValue<String>()
-  /// The last calls of agents that are too old or too new, by node.
+  /// The last calls of agents that are too new, by node.
   let incompatibleNodes = LockedDictionary<String, PeerCheck.Rejection>()
   private let offers = Metric.offers.counter
   private let refusalCounter = Metric.refused.counter
@@ -143,7 +142,6 @@ final class MasterRuntime: Sendable {
     clock = BootClock()
     storage = try options.storage.map { try ClusterStorage($0, of: files.cluster) }
     self.logins = logins
-    upgrade = ClusterUpgrade(in: StoreLayout(options.data))
     certificate = ProcessCertificate(.master, issuedBy: logins.authority)
     loop = CoreLoop(clock: clock)
   }
@@ -166,7 +164,6 @@ final class MasterRuntime: Sendable {
       clock.advance(after: wall)
       compactor.appended(bytes: bytes, at: position)
     }
-    upgrade.adopt(try core.state.checkVersion())
     changeArchive { try archive.reconcile(with: core.state) }
     files.finishArchiveRepair()
     if let warning = clockWarning(clock) {
@@ -176,6 +173,10 @@ final class MasterRuntime: Sendable {
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
     for record in core.state.userRecords.values { apply(record) }
     let term = try files.nextTerm(after: core.state.term, knownTerm)
+    if !core.state.version.isCurrent {
+      try files.raiseVersion(of: &core, at: clock.now().wall, log: log)
+      compactor.appended(bytes: 0, at: files.position)
+    }
     Metric.term.meter.set(term.rawValue)
     Metric.storeFull.meter.set(0)
     let writer = JournalWriter(
@@ -315,9 +316,6 @@ final class MasterRuntime: Sendable {
     case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
     case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
     case .record(.limitChanged(.user(let record))): apply(record)
-    case .record(.versionSet(let version)):
-      archive.file.raiseVersion(to: version)
-      upgrade.adopt(version)
     case .record(let entry):
       commitTimes.recordEntry(entry)
       applyToArchive(entry)

@@ -104,6 +104,7 @@ private struct MasterEnding {
   let lease = succession.lease
   let replica = succession.replica
   let keeper = LeaseKeeper(lease, data: options.data, log: log)
+  try StoreMigration(under: succession.files, in: StoreLayout(options.data)).prepare(log: log)
   let files = try MasterFiles(
     under: succession.files,
     after: succession.followed.take(),

@@ -42,5 +42,8 @@ package struct JournalError: Error, Equatable, Sendable, CustomStringConvertible
     self.hint = hint
   }
 
+  /// Whether the data is intact, but of another version.
+  package var isAboutFormat: Bool { code == .newerFormat || code == .olderFormat }
+
   package var description: String { hint.isEmpty ? message : "\(message); \(hint)" }
 }

@@ -1,30 +1,23 @@
 package import ReeveModel
 
-// A program decodes the records of all earlier releases. It writes its own formats, or those of the previous version.
+// A program reads the records of all earlier releases, and writes only its own formats.
 extension ReleaseVersion {
   /// Checks that this program can decode `subject`, which has this version.
   package func checkReadable(_ subject: String) throws(JournalError) {
     if !isReadable { throw mismatch(of: subject) }
   }
 
-  /// Checks that this program can continue a cluster of this version.
-  package func checkWritable(_ subject: String) throws(JournalError) {
-    if !isWritable { throw mismatch(of: subject) }
-  }
-
   package var isReadable: Bool { self >= .baseline && series <= .current }
-  package var isWritable: Bool { isReadable && next >= Self.current.series }
 
-  /// The error for a version that this program can't use.
+  /// The error for a version that this program can't use, or hasn't migrated yet.
   package func mismatch(of subject: String) -> JournalError {
     let hint =
       if self > .current {
-        "use Reeve \(seriesName), or a later version if `reeve masters` shows one; "
-          + "to go back, use `reeve store restore` with a backup of an earlier version"
+        "use Reeve \(seriesName) or later; to go back, restore the backup from before the upgrade"
       } else if self < .baseline {
         "finish its jobs with the build that wrote it, then use a new data directory"
       } else {
-        "do this with Reeve \(next.seriesName) first, and then run `reeve masters confirm \(next.seriesName)`"
+        "start a master of this version first, which migrates the data, or do this with Reeve \(seriesName)"
       }
     return JournalError(
       self > .current ? .newerFormat : .olderFormat,

@@ -49,7 +49,7 @@ package struct SnapshotManifest: Hashable, Codable, Sendable {
     package let checksum: UInt32
   }
 
-  /// The number of the cluster's version at this position.
+  /// The number of the version whose format the parts have.
   package let version: UInt32
   /// The cluster's ID in hexadecimal.
   package let cluster: String

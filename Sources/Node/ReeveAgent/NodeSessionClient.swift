@@ -173,7 +173,6 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
           answered.value = true
           stream.value = DirectStream(response.metadata)
           onAnswer()
-          let version = response.metadata.version
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
@@ -181,10 +180,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
             heartbeatTimeout: Self.heartbeatTimeout + connection.allowance,
             inbound: response.messages,
             on: stream.value,
-            handle: {
-              if case .heartbeat = $0.message {} else { try version?.checkFields(of: $0) }
-              try handle($0, after: parts, on: session, orphaned)
-            }
+            handle: { try handle($0, after: parts, on: session, orphaned) }
           )
         }
       )

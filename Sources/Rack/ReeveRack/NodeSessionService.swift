@@ -127,7 +127,6 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
       parts.add(try NodeReport(wire: wire))
       runtime.post(.nodeBeat(session, node))
     case .heartbeat: runtime.post(.nodeBeat(session, node))
-    case nil where message.hasUnknownFields: break
     case .statement, nil:
       throw RPCError(
         code: .invalidArgument,

@@ -85,7 +85,6 @@ struct RackSessionClient: Sendable {
         onResponse: { response in
           answered.value = true
           stream.value = DirectStream(response.metadata)
-          let version = response.metadata.version
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
@@ -93,10 +92,7 @@ struct RackSessionClient: Sendable {
             heartbeatTimeout: Self.heartbeatTimeout + options.masters.allowance,
             inbound: response.messages,
             on: stream.value,
-            handle: {
-              if case .heartbeat = $0.message {} else { try version?.checkFields(of: $0) }
-              try handle($0, after: parts, on: session)
-            }
+            handle: { try handle($0, after: parts, on: session) }
           )
         }
       )

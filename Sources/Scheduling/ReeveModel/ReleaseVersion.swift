@@ -1,13 +1,12 @@
 /// A release of Reeve. Formats have no numbers of their own, and change only with the minor version.
 ///
-/// A cluster has a version too, which rises when an operator confirms an upgrade. Masters write the formats of
-/// that version, whichever release they run. CONTRIBUTING.md has the rules.
+/// A master migrates the data of earlier versions when it opens it. CONTRIBUTING.md has the rules.
 package struct ReleaseVersion: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// The form in files, with three decimal digits for each part.
   package let number: UInt32
 
   /// The release of this program. The Python package has the same version.
-  package static var current: ReleaseVersion { ReleaseVersion(0, 1, 0) }
+  package static var current: ReleaseVersion { ReleaseVersion(0, 2, 0) }
   /// The first release. Later ones can decode all its records.
   package static var baseline: ReleaseVersion { ReleaseVersion(0, 1) }
 
@@ -29,8 +28,13 @@ package struct ReleaseVersion: Hashable, Comparable, Sendable, CustomStringConve
   package var minor: UInt32 { number / 1_000 % 1_000 }
   /// The first release with the same minor version.
   package var series: ReleaseVersion { ReleaseVersion(major, minor) }
-  /// The following minor version. The last release before a new major version must name that one here.
-  package var next: ReleaseVersion { ReleaseVersion(major, minor + 1) }
+  /// Whether it has the formats and the protocol of this program.
+  package var isCurrent: Bool { series == Self.current.series }
+
+  /// Whether a text names a version before this program's minor one.
+  package static func isOutdated(_ text: String) -> Bool {
+    ReleaseVersion(text).map { $0 < current.series } ?? false
+  }
 
   package var description: String { "\(seriesName).\(number % 1_000)" }
   /// The version without its patch, such as `0.2`.

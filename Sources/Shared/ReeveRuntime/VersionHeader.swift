@@ -2,7 +2,7 @@ package import GRPCCore
 package import ReeveModel
 package import SwiftProtobuf
 
-/// Names this release in each call of the internal protocol. `proto/README.md` has the rules for mixed versions.
+/// Names this release in each call of the internal protocol. `proto/README.md` says which versions work together.
 struct VersionHeader: ClientInterceptor {
   fileprivate static let key = "reeve-version"
 
@@ -43,46 +43,17 @@ extension ReleaseVersion {
   /// False if the other version is unknown.
   package func isNewer(than other: String) -> Bool { ReleaseVersion(other).map { $0 < self } ?? false }
 
-  /// Throws unless a client of this version works with this process. `nil`: the client is a command.
-  func checkDistance(of process: ProcessName?) throws(Refusal) {
-    let server = Self.current
-    if series > server.next || server.series > next {
-      let client = process.map { $0.kind == .node ? "node \($0.name)" : $0.kind.noun } ?? "`reeve`"
-      throw Refusal(
-        .conflict,
-        field: VersionHeader.key,
-        "\(client) has version \(self), which is too \(self < server ? "old" : "new") for version \(server)",
-        hint: self < server
-          ? "upgrade it to \(server)" : "upgrade the older process first, one minor version at a time"
-      )
-    }
-  }
-
-  /// Throws if a peer of this version asks for something that this process would ignore.
-  package func checkFields(of message: some Message) throws(Refusal) {
-    if self > .current, message.hasUnknownFields {
-      throw Refusal(
-        .unknownKey,
-        field: VersionHeader.key,
-        "a request of version \(self) uses a feature that version \(Self.current) doesn't have",
-        hint: "finish the upgrade of the cluster, or don't use the new feature yet"
-      )
-    }
-  }
-
-  /// Applies `checkFields` to a client's requests. Sessions are exempt, because their clients only report.
-  func checkingFields<Input: Sendable>(of request: StreamingServerRequest<Input>, to method: MethodDescriptor)
-    -> StreamingServerRequest<Input>
-  {
-    guard self > .current, !method.service.service.hasSuffix("Session") else { return request }
-    let messages = request.messages.map { input throws -> Input in
-      // A relay decodes its requests as empty ones, and leaves the check to their target.
-      if let message = input as? any Message, !(input is Google_Protobuf_Empty) {
-        try checkFields(of: message)
-      }
-      return input
-    }
-    return StreamingServerRequest(metadata: request.metadata, messages: RPCAsyncSequence(wrapping: messages))
+  /// Rejects a client of a later version, because this process could ignore parts of its requests.
+  /// `nil`: the client is a command.
+  func checkIsKnown(of process: ProcessName?) throws(Refusal) {
+    guard series > .current else { return }
+    let client = process.map { $0.kind == .node ? "node \($0.name)" : $0.kind.noun } ?? "`reeve`"
+    throw Refusal(
+      .conflict,
+      field: VersionHeader.key,
+      "\(client) has version \(self), which is too new for version \(Self.current)",
+      hint: "upgrade the masters first, then the rack schedulers, and then the agents"
+    )
   }
 }
 

@@ -44,7 +44,7 @@ async function latestJobs(page) {
 
 // Returns one list of findings for each kind.
 async function findProblems(page, cluster, jobs) {
-  const [{ masters, lostAddresses, clusterVersion }, racks, nodes, frameworks, { jobs: stuck }, outdatedNodes] = await Promise.all([
+  const [{ masters, lostAddresses }, racks, nodes, frameworks, { jobs: stuck }, outdatedNodes] = await Promise.all([
     page.call('ListMasters'),
     page.list('ListRacks'),
     page.list('ListNodes', { states: ['lost', 'suspect', 'unhealthy', 'failing'] }),
@@ -62,7 +62,6 @@ async function findProblems(page, cluster, jobs) {
     stuck.map(stuckFinding),
     masterFindings(cluster, masters, lostAddresses),
     versionFindings({ master: masters, rack: racks, node: outdatedNodes }),
-    upgradeFindings(masters, clusterVersion),
     frameworks.filter(competes).filter(staysBelowShare).map(shareFinding),
   ];
 }
@@ -75,13 +74,6 @@ function rackFinding(rack, nodes) {
 }
 
 const several = (names) => names.slice(0, openMax).join(', ') + (names.length > openMax ? ` and ${names.length - openMax} more` : '');
-
-function upgradeFindings(masters, clusterVersion) {
-  const versions = masters.map(({ version }) => version.replace(/\.\d+$/, ''));
-  if (!versions.length || versions.includes(clusterVersion)) return [];
-  const title = `The upgrade to ${versions[0]} isn't confirmed`;
-  return [{ key: title, title, href: '/cluster', cause: named(`Finish it with reeve masters confirm ${versions[0]}.`), isMinor: true }];
-}
 
 function versionFindings(processesByKind) {
   return Object.entries(processesByKind).flatMap(([kind, processes]) => {

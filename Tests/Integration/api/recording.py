@@ -7,6 +7,7 @@ import signal
 import struct
 import tarfile
 
+import compatibility
 import support
 from google.protobuf import empty_pb2, unknown_fields
 from reflected import Client, Session
@@ -28,6 +29,12 @@ def declared_kinds():
     """The names of all kinds of entries, by their field numbers."""
     fact = re.search(r"oneof fact {(.*?)\n  }", (REPOSITORY / "proto/reeve/internal/v1/journal.proto").read_text(), re.S)[1]
     return {int(number): name for name, number in re.findall(r"(\w+) = (\d+);", fact)}
+
+
+def stored_messages():
+    """Describes each internal message that outlives a process."""
+    facts = compatibility.describe(REPOSITORY / "proto")
+    return {name: fact for name, fact in facts.items() if " internal." in name}
 
 
 def kinds_in(data):
@@ -74,6 +81,19 @@ class Roles(support.Cluster):
         options = [f"--name={name}", "--address=127.0.0.1:0", "--cpus=4", "--memory=8GiB", "--limits=none", "--allow-root", *options]
         return self.start(name, "reeve", "agent", "--rack=main", *options)
 
+    def hide_checkout(self):
+        """Jobs keep their PATH, which shouldn't name the checkout."""
+        (self.directory / "bin").symlink_to(support.PROGRAMS)
+        self.environment["PATH"] = f"{self.directory}/bin:{support.SYSTEM_PATH}"
+
+    def pack(self, path, *names):
+        """Makes a recording. It never replaces one."""
+        # These files name programs, processes and control groups of this machine.
+        skipped = re.compile(r"/(lock|groups|standbys|slurm)$|\.(log|pid)$")
+        with tarfile.open(path, "x:xz") as archive:
+            for name in names:
+                archive.add(self.directory / name, name, filter=lambda member: None if skipped.search(member.name) else member)
+
 
 class Recording(Roles):
     def do(self, *lines):
@@ -95,7 +115,6 @@ class Recording(Roles):
         self.do("roles set lab --weight 2", "roles set gone --weight 3", "roles forget gone", "users set ada --max-priority 10")
         self.do("schedules set yearly --cron @yearly --zone Europe/Berlin -- true", "schedules pause yearly")
         self.do("channels set chat --webhook http://127.0.0.1:1", "pools limit --machines 5")
-        self.do(f"masters confirm {Client().GetVersion()['version']}")
 
     def run_jobs(self):
         """Returns jobs that have ended."""
@@ -147,10 +166,8 @@ class Recording(Roles):
         self.await_entries("jobs_archived")
         self.do(f"retry --cancelled {job}", f"cancel {job}", f"delete --forget {job}")
 
-    def record(self, folder):
-        # Jobs keep their PATH, which shouldn't name the checkout.
-        (self.directory / "bin").symlink_to(support.PROGRAMS)
-        self.environment["PATH"] = f"{self.directory}/bin:{support.SYSTEM_PATH}"
+    def record(self, path):
+        self.hide_checkout()
         (self.directory / "models").mkdir()
         (self.directory / "models/weights").write_text("1")
         self.start_master("--node-timeout=8s")
@@ -181,14 +198,7 @@ class Recording(Roles):
         questions = QUESTIONS + [[method, {"job_id": job}] for job in jobs for method in ["GetJob", "ListTasks"]]
         answers = [[method, request, Client().call(method, **request)] for method, request in questions]
         (self.directory / "answers.json").write_text(json.dumps(answers, indent=1))
-        version = Client().ListMasters()["cluster_version"]
+        (self.directory / "formats.json").write_text(json.dumps(stored_messages(), indent=1))
         self.close()
         self.do("store save backup")
-        self.pack(folder / f"{version}.tar.xz")
-
-    def pack(self, path):
-        # These files name programs, processes and control groups of this machine.
-        skipped = re.compile(r"/(lock|groups|standbys|slurm)$|\.(log|pid)$")
-        with tarfile.open(path, "w:xz") as archive:
-            for name in ["answers.json", "backup", "data/token", "data/master", "data/agent/n1"]:
-                archive.add(self.directory / name, name, filter=lambda member: None if skipped.search(member.name) else member)
+        self.pack(path, "answers.json", "formats.json", "backup", "data/token", "data/master", "data/agent/n1")

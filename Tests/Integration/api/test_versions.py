@@ -11,12 +11,6 @@ pytestmark = pytest.mark.api
 CLIENTS = Path(__file__).parents[3] / "Sources/Clients"
 
 
-def nested(*numbers):
-    """An empty message in the fields with these numbers, which are below 2,048."""
-    inner = nested(*numbers[1:]) if numbers[1:] else b""
-    return bytes([numbers[0] << 3 & 127 | 130, numbers[0] >> 4, len(inner)]) + inner
-
-
 @pytest.fixture(scope="module")
 def version(api_cluster):
     return api_cluster.reeve("--version").strip()
@@ -42,16 +36,9 @@ def test_all_processes_and_packages_have_one_version(api_cluster, version):
         assert re.search(r'(?im)^version = "?([\d.]+)', (CLIENTS / path).read_text())[1] == version
 
 
-def test_only_the_public_api_serves_a_distant_version(version):
-    distant = later(version, 2)
-    assert not error_of("api.v1.ClusterService/GetVersion", b"", distant)
-    assert not error_of("internal.v1.Scheduler/Submit", b"", later(version, -1))
-    assert f"{distant}, which is too new for version {version}; upgrade" in error_of("internal.v1.Scheduler/Submit", b"", distant)
-
-
 @pytest.mark.parametrize("method", ["Scheduler/Submit", "Scheduler/SubmitLarge", "Scheduler/Submissions", "Foreground/Run"])
-def test_an_unknown_setting_of_a_task_is_rejected(version, method):
-    template = [1, 1, 5] if method == "Foreground/Run" else [1, 5]
+def test_only_the_public_api_serves_a_later_version(version, method):
     newer = later(version, 1)
-    assert not error_of(f"internal.v1.{method}", nested(*template), newer)
-    assert f"{newer} uses a feature that version {version}" in error_of(f"internal.v1.{method}", nested(*template, 2000), newer)
+    assert not error_of("api.v1.ClusterService/GetVersion", b"", newer)
+    assert not error_of(f"internal.v1.{method}", b"", later(version, -1))
+    assert f"{newer}, which is too new for version {version}; upgrade" in error_of(f"internal.v1.{method}", b"", newer)

@@ -196,7 +196,7 @@ class NodeTests(unittest.TestCase):
         # The C library loads it when a thread ends.
         libraries.append(f"{os.path.dirname(libraries[0])}/libgcc_s.so.1")
         files = [(f"/run/programs/{name}", f"bin/{name}") for name in ("reeve", "reeve-spawn", "reeve-driver")]
-        import_image("registry.example.com/reeve:0.1.0", {"Entrypoint": ["reeve"]}, files + [(path, path) for path in libraries])
+        import_image("registry.example.com/reeve:0.2.0", {"Entrypoint": ["reeve"]}, files + [(path, path) for path in libraries])
         for number in range(3):
             add_volume(f"node-{number}", f"/run/node-{number}")
         # Three nodes must fit on this machine.

@@ -1,4 +1,4 @@
-"""Builds of several versions, and a cluster in which each process can run any of them."""
+"""The previous release and this one, and a cluster in which each process can run either."""
 
 import contextlib
 import functools
@@ -10,7 +10,7 @@ import sqlite3
 
 import support
 from store.servers import start_etcd
-from support import BUILD, PATIENCE_SECONDS, PROGRAMS, REPOSITORY, free_address, wait_for
+from support import BUILD, PATIENCE_SECONDS, PROGRAMS, REPOSITORY, checked_output, free_address, wait_for
 
 
 class Build:
@@ -27,11 +27,8 @@ class Build:
         return self.version.rpartition(".")[0]
 
 
-# TOO_NEW is two minor versions after OLD.
-if earlier := os.environ.get("REEVE_UPGRADE_FROM"):
-    OLD, NEW, TOO_NEW = Build(REPOSITORY / earlier), Build(PROGRAMS), None
-else:
-    OLD, NEW, TOO_NEW = Build(PROGRAMS), Build(BUILD / "upgrade/next"), Build(BUILD / "upgrade/after-next")
+# `build-released` makes the link.
+OLD, NEW = Build(REPOSITORY / os.environ.get("REEVE_UPGRADE_FROM", BUILD / "upgrade/released")), Build(PROGRAMS)
 
 
 def checksums(directory):
@@ -43,7 +40,7 @@ def checksums(directory):
 class MixedCluster(support.Cluster):
     """Masters m1…, rack schedulers r1… and agents n1…. With etcd, each master has its own data directory."""
 
-    def __init__(self, store, masters=1, racks=1, nodes=1):
+    def __init__(self, store, masters=1, racks=1, nodes=1, node_timeout="1h"):
         super().__init__(REEVE_CONNECT_TIMEOUT="2m")
         self.program, self.running, self.builds = OLD.program, {}, {}
         self.store = [start_etcd(self, quota_bytes=256 << 20).replace("30s", "15s")] if store == "etcd" else []
@@ -54,7 +51,7 @@ class MixedCluster(support.Cluster):
         self.commands = {}
         for name, address in self.addresses.items():
             # Snapshots and the archive are written all the time. A stalled machine loses no node.
-            options = ["--snapshot-every=2KiB", "--archive-after=0", "--node-timeout=1h", *self.store]
+            options = ["--snapshot-every=2KiB", "--archive-after=0", f"--node-timeout={node_timeout}", *self.store]
             self.commands[name] = ["master", "--data", self.data(name), "--address", address, *options]
         for name in self.racks:
             self.commands[name] = ["rack", "--name", name, "--address", free_address(), "--token-file", self.token]
@@ -90,7 +87,7 @@ class MixedCluster(support.Cluster):
     def is_serving(self, name):
         assert self.running[name].poll() is None, self.log(name)[-4000:]
         row, pid = self.row(name), self.running[name].pid
-        is_connected = row.get("pid") == pid if name in self.addresses else row.get("state") in ["connected", "up"]
+        is_connected = row.get("pid") == pid if name in self.addresses else row.get("state") in ["connected", "up", "unhealthy"]
         return is_connected and row["version"] == self.builds[name].version
 
     def row(self, name):
@@ -118,8 +115,16 @@ class MixedCluster(support.Cluster):
 
     # MARK: Stored data
 
-    def confirm(self, build=NEW):
-        return self.run(build.program, "masters", "confirm", build.series, "--json")
+    def way_back(self, master):
+        """The data directory that a master has saved before its migration."""
+        return self.data(master) / f"before-{NEW.series}"
+
+    def go_back(self, master):
+        """Takes the steps of the manual, with the backup of this master."""
+        self.halt(*self.addresses)
+        checked_output(self.run(OLD.program, "store", "save", "old.backup", "--data", self.way_back(master)))
+        checked_output(self.on_store(OLD, "restore", "old.backup", "--yes"))
+        self.install(OLD, *self.addresses)
 
     def on_store(self, build, *words):
         return self.run(build.program, "store", *words, *self.store)

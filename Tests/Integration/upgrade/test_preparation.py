@@ -1,18 +1,10 @@
-"""The parts of the suite `upgrade` that need no second build, and therefore run by default."""
-
-from pathlib import Path
+"""The judge of the suite `upgrade`. It needs no second build, and therefore runs by default."""
 
 import pytest
-from support import REPOSITORY, output_of, run
+from support import output_of
 from workload import Ledger
 
 pytestmark = pytest.mark.scripts
-
-
-def test_the_patch_of_the_next_version_applies():
-    patch = Path(__file__).with_name("next-version.patch")
-    ended = run("git", "apply", "--check", patch, cwd=REPOSITORY)
-    assert ended.returncode == 0, f"{ended.stderr}adapt {patch} to your change"
 
 
 def test_the_ledger_finds_lost_and_repeated_tasks(tmp_path):

@@ -22,9 +22,10 @@ import Testing
         submitted: .none,
         spec: JobSpec.of(2, id: "job-\(term)")
       )
-      for entry in [JournalEntry.termBegan(Term(term)), .jobSubmitted(job)] {
-        state.apply(entry)
-        _ = try files.append([entry], at: .none)
+      let version: [JournalEntry] = term == 1 ? [.versionSet(ReleaseVersion.current.series)] : []
+      for group in [version + [.termBegan(Term(term))], [.jobSubmitted(job)]] {
+        for entry in group { state.apply(entry) }
+        _ = try files.append(group, at: .none)
       }
     }
   }

@@ -62,12 +62,15 @@ import Testing
   @Test func `the large results of one turn are journaled in several groups`() throws {
     let detail = TaskEnd.Detail(stdoutTail: Array(repeating: 1, count: Limits.tail))
     let ends = (1...300).map { TaskEnd(attempt: AttemptID($0), task: TaskNumber($0), detail: detail) }
+    _ = try data.open().append([.versionSet(ReleaseVersion.current.series)], at: .none)
     _ = try data.open().append([.retried(ends)], at: .none)
     var tasks = [TaskNumber]()
     var groups = 0
     try data.open().replay { _, entries, _, _ in
-      for case .retried(let batch) in entries { tasks += batch.map(\.task) }
-      groups += 1
+      for case .retried(let batch) in entries {
+        tasks += batch.map(\.task)
+        groups += 1
+      }
     }
     #expect(tasks == ends.map(\.task) && groups == 2)
   }

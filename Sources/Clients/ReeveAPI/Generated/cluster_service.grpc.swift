@@ -1109,10 +1109,9 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+        /// > Deprecated: masters migrate the cluster by themselves, so this call changes nothing.
         /// > 
-        /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
-        /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+        /// > Fails with FAILED_PRECONDITION if the leader runs another version.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ConfirmUpgradeRequest` message.
@@ -2162,10 +2161,9 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+        /// > Deprecated: masters migrate the cluster by themselves, so this call changes nothing.
         /// > 
-        /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
-        /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+        /// > Fails with FAILED_PRECONDITION if the leader runs another version.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ConfirmUpgradeRequest` message.
@@ -3121,10 +3119,9 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+    /// > Deprecated: masters migrate the cluster by themselves, so this call changes nothing.
     /// > 
-    /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
-    /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+    /// > Fails with FAILED_PRECONDITION if the leader runs another version.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_ConfirmUpgradeRequest` message.
@@ -4158,10 +4155,9 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+    /// > Deprecated: masters migrate the cluster by themselves, so this call changes nothing.
     /// > 
-    /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
-    /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+    /// > Fails with FAILED_PRECONDITION if the leader runs another version.
     ///
     /// - Parameters:
     ///   - message: request message to send.

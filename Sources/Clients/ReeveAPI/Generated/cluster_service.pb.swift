@@ -469,7 +469,7 @@ public nonisolated struct Reeve_Api_V1_ListMastersResponse: Sendable {
   /// The leader, followed by the standbys.
   public var masters: [Reeve_Api_V1_Master] = []
 
-  /// The version whose formats and features the cluster uses, such as "0.1". `ConfirmUpgrade` raises it.
+  /// The version whose formats and features the cluster uses, such as "0.2". It is that of the leader.
   public var clusterVersion: String = String()
 
   /// With etcd: the masters that have failed within the last three days, and haven't returned.
@@ -532,7 +532,7 @@ public nonisolated struct Reeve_Api_V1_ConfirmUpgradeResponse: Sendable {
   /// The version of the cluster, such as "0.2".
   public var clusterVersion: String = String()
 
-  /// The path of the backup from before the upgrade, on the leader's machine. Empty: an earlier call has confirmed it.
+  /// Always empty. The backup from before an upgrade is in the data directory of each master.
   public var backupPath: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -1,44 +1,43 @@
 import ReeveModel
 import ReeveReplication
 
-// The version of an archive follows that of its cluster. A new file gets `schema`, and then the migrations.
+// An archive has the version of the program that has opened it last. `ArchiveMigration` raises it.
 extension ArchiveFile {
-  /// The changes of the tables since the first release, oldest first. Never edit a released row.
-  private static var migrations: [(version: ReleaseVersion, script: String)] { [] }
+  /// The statements that give a database today's version. A second copy of the number reveals a flipped bit.
+  static let stamp = ["user_version", "application_id"]
+    .map { "PRAGMA \($0) = \(ReleaseVersion.current.series.number);" }.joined()
 
   /// - Throws: `JournalError` if this program can't read the database.
-  @discardableResult func checkVersion(of database: SQLiteDatabase) throws -> ReleaseVersion {
+  @discardableResult
+  static func version(of database: SQLiteDatabase, at path: String) throws -> ReleaseVersion {
     let number = try database.integer("PRAGMA user_version")
     let version = ReleaseVersion(number: UInt32(clamping: number))
-    if version.isReadable, version == version.series { return version }
+    if version == ReleaseVersion.current.series { return version }
     guard try database.integer("PRAGMA application_id") == number else {
       throw SQLiteDatabase.Failure.damage("the two copies of its version differ")
     }
-    throw version.mismatch(of: "the archive \(path)")
+    try version.checkReadable("the archive \(path)")
+    return version
   }
 
-  /// Raises the version of a database in one transaction, so a crash or a full disk leaves it unchanged.
-  func migrate(_ database: SQLiteDatabase, to target: ReleaseVersion) throws {
-    let version = try checkVersion(of: database)
-    guard version < target else { return }
-    try database.transaction { try database.run(script: Self.script(from: version, to: target)) }
+  /// Whether a database has today's version in at least one copy. It works for damaged ones, too.
+  static func isCurrent(_ database: SQLiteDatabase) -> Bool {
+    ["user_version", "application_id"].contains {
+      (try? database.integer("PRAGMA \($0)")) == Int64(ReleaseVersion.current.series.number)
+    }
+  }
+
+  /// An empty archive in memory.
+  static func makeModel() throws -> SQLiteDatabase {
+    let model = try SQLiteDatabase(":memory:")
+    try model.run(script: schema)
+    return model
   }
 
   /// Whether a new archive of the same version has all tables and indices of a database.
   static func hasKnownTables(_ database: SQLiteDatabase) throws -> Bool {
-    // One statement reads both, because a migration may run meanwhile.
-    let rows = try database.rows("SELECT sql, user_version FROM sqlite_schema, pragma_user_version") {
-      (sql: $0.text(0), version: ReleaseVersion(number: UInt32(clamping: $0.integer(1))))
-    }
-    let model = try SQLiteDatabase(":memory:")
-    try model.run(script: schema + script(from: .baseline, to: rows.first?.version ?? .baseline))
-    let known = try model.rows("SELECT sql FROM sqlite_schema") { $0.text(0) }
-    return rows.allSatisfy { known.contains($0.sql) }
-  }
-
-  /// The statements that turn the tables of one version into those of another.
-  static func script(from version: ReleaseVersion, to target: ReleaseVersion) -> String {
-    migrations.filter { $0.version > version && $0.version <= target }.map { $0.script + ";\n" }.joined()
-      + "PRAGMA user_version = \(target.number); PRAGMA application_id = \(target.number)"
+    guard isCurrent(database) else { return try ArchiveMigration.format(of: database) != nil }
+    let known = try makeModel().rows("SELECT sql FROM sqlite_schema") { $0.text(0) }
+    return try database.rows("SELECT sql FROM sqlite_schema") { $0.text(0) }.allSatisfy(known.contains)
   }
 }

@@ -19,8 +19,6 @@ final class ArchiveFile: Sendable {
   /// Keeps a new reader from combining the files of two folders.
   private let renaming = Mutex(())
   private let faults = Mutex<(isDamaged: Bool, failedAt: ContinuousClock.Instant?)>((false, nil))
-  /// The version that the file gets before the next write.
-  private let targetVersion = Mutex(ReleaseVersion.baseline)
   private let log = Logger(label: "reeve.master")
 
   /// The object that has opened each folder last. A standby opens its files again to lead, and a salvage by the earlier
@@ -30,7 +28,7 @@ final class ArchiveFile: Sendable {
   /// Each connection has a cache of 2 MB.
   private static let idleReadersMax = 2
 
-  /// The tables of the first release. Times are in microseconds. `is_current` is 0 while a job is back in the core.
+  /// The tables. Times are in microseconds. `is_current` is 0 while a job is back in the core.
   /// An addition that has left its open job has a row with that job as its `head`. Whole jobs have 0 there.
   ///
   /// Each value has a checksum or a copy in an index, so that a flipped bit shows. If the archive is incomplete, jobs up to
@@ -86,14 +84,15 @@ final class ArchiveFile: Sendable {
   /// Whether the disk has rejected a write lately. Failed writes are repeated within this time.
   var isUnwritable: Bool { faults.withLock { $0.failedAt.map { .now - $0 < .seconds(12) } ?? false } }
 
-  /// Opens or creates the file. Most errors are left to later calls, so that the master can start.
-  /// - Throws: `JournalError` if the file is from another version.
+  /// Opens, migrates or creates the file. Most errors are left to later calls, so that the master can start.
+  /// - Throws: `JournalError` if the file has an unknown format.
   func open() throws {
     Self.owners.withLock { $0[folder] = ObjectIdentifier(self) }
     faults.withLock { $0.isDamaged = FileManager.default.fileExists(atPath: damageMark) }
-    do { try writer.withLock { _ = try open(&$0) } } catch let error as JournalError
-      where [.newerFormat, .olderFormat].contains(error.code)
-    { throw error } catch {
+    do { try writer.withLock { _ = try open(&$0) } } catch let error as JournalError where error.isAboutFormat
+    {
+      throw error
+    } catch {
       log.error("archive not opened", metadata: ["reason": "\(handle(error, in: 0))"])
     }
   }
@@ -101,7 +100,7 @@ final class ArchiveFile: Sendable {
   /// Opens a connection that never repairs or creates the file.
   func connect() throws -> SQLiteDatabase {
     let database = try SQLiteDatabase(path)
-    try checkVersion(of: database)
+    try Self.version(of: database, at: path)
     return database
   }
 
@@ -124,18 +123,11 @@ final class ArchiveFile: Sendable {
   /// It waits for the writer, because such damage can keep a new connection from opening.
   func checkpoint() { writer.withLock { $0?.checkpoint() } }
 
-  /// Lets the next write migrate the file. An earlier version has no effect.
-  func raiseVersion(to version: ReleaseVersion) { targetVersion.withLock { $0 = max($0, version) } }
-
   /// Changes are durable on return.
   func write(_ body: (SQLiteDatabase) throws -> Void) throws(Refusal) {
     let generation = readers.withLock { $0.generation }
     do {
-      try writer.withLock { writer in
-        let database = try open(&writer)
-        try migrate(database, to: targetVersion.withLock { $0 })
-        try body(database)
-      }
+      try writer.withLock { try body(open(&$0)) }
     } catch {
       if (error as? SQLiteDatabase.Failure)?.isOfDisk == true { faults.withLock { $0.failedAt = .now } }
       throw handle(error, in: generation)
@@ -161,19 +153,16 @@ final class ArchiveFile: Sendable {
       log.warning("archive was deleted, written again", metadata: ["path": "\(path)"])
       replace(&writer, by: nil)
     }
+    try ArchiveMigration(of: path)?.run()
     let database = try SQLiteDatabase(path, mayCreate: true)
-    let version = try database.integer("PRAGMA user_version")
-    if version != 0 { try checkVersion(of: database) }
+    let isNew = try database.integer("PRAGMA user_version") == 0
     try database.run(
       script: """
         PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = 4194304;
         PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON
         """
     )
-    if version == 0 {
-      let script = Self.schema + Self.script(from: .baseline, to: targetVersion.withLock { $0 })
-      try database.transaction { try database.run(script: script) }
-    }
+    if isNew { try database.transaction { try database.run(script: Self.schema + Self.stamp) } }
     replace(&writer, by: database)
     return database
   }
@@ -195,7 +184,6 @@ final class ArchiveFile: Sendable {
       try? FileManager.default.removeItem(atPath: next)
       defer { try? FileManager.default.removeItem(atPath: next) }
       let rebuilt = ArchiveFile(folder: next)
-      rebuilt.raiseVersion(to: (try? checkVersion(of: SQLiteDatabase(path))) ?? targetVersion.withLock { $0 })
       try rebuilt.write { new in
         try new.transaction { try fill(SQLiteDatabase(path), new) }
       }

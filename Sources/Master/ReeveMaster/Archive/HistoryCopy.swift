@@ -212,27 +212,10 @@ extension MasterFiles {
     let path = layout.backupToImport
     guard FileManager.default.fileExists(atPath: path) else { return }
     do {
-      let version = try BackupFile.version(of: path)
-      // The usual hint is to confirm the next version, which this cluster has done already.
-      if version.isReadable, !version.isWritable {
-        throw JournalError(
-          .olderFormat,
-          version.mismatch(of: "the backup").message,
-          hint: "import a later backup, or remove the file"
-        )
-      }
       let summary = try BackupFile.read(.summary, in: path) { _ in }
       let backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
       guard backup.cluster == cluster else {
         throw JournalError(.otherCluster, "the backup is from another cluster")
-      }
-      // The import would migrate the archive, and the previous version couldn't continue the cluster.
-      guard try hasConfirmed(version) else {
-        throw JournalError(
-          .newerFormat,
-          "the backup has version \(version.seriesName), but the cluster has \(restoredVersion.seriesName)",
-          hint: "run `reeve masters confirm \(version.seriesName)`, and restart the master"
-        )
       }
       // The journal has only the moves after its snapshot. That of a restore is the backup's own.
       let isOfRestore = restored.position.isMultiple(of: StoreRestore.positionsPerTerm)

@@ -58,14 +58,18 @@ extension JobArchive {
     return try results(around: task, withFiles: true).first { $0.task == task }
   }
 
-  /// Copies the intact records and results, and derives all other rows from them.
+  /// Copies the intact records and results, and derives all other rows from them. It translates those of
+  /// an earlier version.
   ///
   /// The new archive is complete if the damage was only in those other rows, or in an index.
-  private static func salvage(from old: SQLiteDatabase, to new: SQLiteDatabase) throws {
+  static func salvage(from old: SQLiteDatabase, to new: SQLiteDatabase) throws {
     let codec = FrameCodec(cluster: 0)
+    let isCurrent = ArchiveFile.isCurrent(old)
+    var earlierRecords = EarlierRecords()
     func job(_ number: Int64) -> ArchivedJob? {
       try? old.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
-        try decodeArchivedJob(payload(of: $0.blob(0), job: number, codec: codec))
+        let record = try payload(of: $0.blob(0), job: number, codec: codec)
+        return isCurrent ? try decodeArchivedJob(record) : try earlierRecords.archivedJob(record)
       }.first
     }
     func has(_ job: Value) throws -> Bool {
@@ -85,7 +89,8 @@ extension JobArchive {
         relatives: Set(saved.relatives).compactMap { job(Int64($0.rawValue)) }
       )
       try describe(described, run: new.run)
-      try new.run("INSERT INTO records VALUES(?, ?)", [number, .blob(row.blob(1))])
+      let frame = try codec.encode(encodeArchivedJob(saved), position: UInt64(clamping: row.integer(0)))
+      try new.run("INSERT INTO records VALUES(?, ?)", [number, .blob(frame)])
       ranges.formUnion(described.tasks)
     }
     _ = try old.scan("first_task, job, frame, frame_with_files", of: "results") { row in

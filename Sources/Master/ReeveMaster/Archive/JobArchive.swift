@@ -27,7 +27,7 @@ final class JobArchive: Sendable {
   /// The entries of a job in the indices, and of a block.
   private static let rowBytes = 256
 
-  /// - Throws: `JournalError` if the file is from another version.
+  /// - Throws: `JournalError` if the file has an unknown format.
   init(in directory: String) throws {
     file = ArchiveFile(in: directory)
     try file.open()
@@ -222,14 +222,13 @@ final class JobArchive: Sendable {
     }
   }
 
-  /// Keeps a durable entry for the next write, if it forgets a job, brings one back or sets the version.
+  /// Keeps a durable entry for the next write, if it forgets a job or brings one back.
   func enqueue(_ entry: JournalEntry) {
     switch entry {
     case .jobsForgotten(let numbers):
       unwritten.withLock { $0 += numbers.map { (job: $0, isForgotten: true) } }
     case .jobUnarchived(let job):
       unwritten.withLock { $0 += job.rowNumbers.map { (job: $0, isForgotten: false) } }
-    case .versionSet(let version): file.raiseVersion(to: version)
     default: break
     }
   }
@@ -239,7 +238,7 @@ final class JobArchive: Sendable {
     switch entry {
     case .jobsArchived(let numbers): try store(numbers.map { state.archiveRow(of: $0) }, history: history)
     case .termBegan: try reconcile(with: state)
-    case .jobsForgotten, .versionSet:
+    case .jobsForgotten:
       enqueue(entry)
       try flush()
     default: break
@@ -290,9 +289,7 @@ final class JobArchive: Sendable {
   ///   - isLatest: Whether it is the leader's. If that is complete, it replaces all jobs.
   /// - Throws: If the other archive has an unknown version, or this one can't be written.
   func merge(_ path: String, isLatest: Bool) throws {
-    // Both get the later version. Only a confirmed upgrade can have caused it.
-    file.raiseVersion(to: try file.checkVersion(of: SQLiteDatabase(path)))
-    try file.write { try file.migrate(SQLiteDatabase(path), to: file.checkVersion(of: $0)) }
+    try ArchiveMigration(of: path)?.run()
     try file.write { try $0.run("ATTACH ? AS other", [.text(path)]) }
     defer { try? file.write { try $0.run("DETACH other") } }
     try write { database in

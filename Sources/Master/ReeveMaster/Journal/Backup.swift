@@ -90,7 +90,7 @@ package struct Backup: Codable, Sendable {
       tasks: check.tasks,
       hasArchive: check.hasArchive
     )
-    try file.finish(summary: [UInt8](JSONEncoder().encode(backup)), version: check.restored.state.version)
+    try file.finish(summary: [UInt8](JSONEncoder().encode(backup)))
     do { try writeWhole("", to: layout.lastBackup) } catch {
       warn("the metrics won't show this backup: \(error.message)")
     }

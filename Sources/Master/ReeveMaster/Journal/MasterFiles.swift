@@ -16,8 +16,9 @@ package struct MasterFiles {
   let archive: JobArchive
   /// The newest intact snapshot, without its state. The journal contains the entries after it.
   private(set) var restored: RestoredState
-  let restoredVersion: ReleaseVersion
   private let state: TransferBox<ClusterState>
+  /// A second state, which `replay` needs to translate the entries of an earlier version. Empty: none follow.
+  private let earlierState: TransferBox<RestoredState>
   let compaction: Compaction
   private let replica: EtcdJournal?
   private let terms: TermFile
@@ -63,8 +64,6 @@ package struct MasterFiles {
     history = try FileHistory(directory: directory)
     let archive = try JobArchive(in: directory)
     self.archive = archive
-    restoredVersion = restored.state.version
-    archive.file.raiseVersion(to: restoredVersion)
     if journal.nextPosition == 1 { try? archive.markComplete() }
     history.setFallback { try archive.results(around: $0, withFiles: $1) }
     history.remember(restored.state.registry)
@@ -78,6 +77,7 @@ package struct MasterFiles {
         try restored.write(to: snapshots)
       } catch { warn("the snapshot at position \(restored.position) isn't written: \(error)") }
     }
+    earlierState = TransferBox(restored.state.version.isCurrent ? nil : restored)
     state = TransferBox(restored.state)
     restored.state = ClusterState()
     compaction = Compaction(
@@ -193,7 +193,7 @@ package struct MasterFiles {
   /// several times during the write. A larger job gets a group of its own.
   private static let groupBytesMax = 16 << 20
 
-  /// Calls `body` for each group of entries after the snapshot, in order.
+  /// Calls `body` for each group of entries after the snapshot, in order. Call it only once.
   package func replay(
     _ body: (_ position: UInt64, _ entries: [JournalEntry], _ wall: WallTime, _ bytes: Int) throws -> Void
   ) throws {
@@ -202,24 +202,21 @@ package struct MasterFiles {
       try body(turn.position, turn.entries, turn.wall, turn.bytes)
     }
     var decodingQueue = OrderedParallelMap<RecordedTurn>()
+    var earlier = earlierState.take()
     do {
       try journal.replay { position, payload in
-        try decodingQueue.add(bytes: payload.count, { try RecordedTurn(position, payload) }, take: applyTurn)
+        if let entries = try earlier?.apply(payload, at: position), let wall = earlier?.wall {
+          if earlier?.state.version.isCurrent == true { earlier = nil }
+          return try applyTurn(
+            RecordedTurn(position: position, entries: entries, wall: wall, bytes: payload.count)
+          )
+        }
+        try decodingQueue.add(bytes: payload.count, { try .decode(payload, at: position) }, take: applyTurn)
       }
       try decodingQueue.finish(take: applyTurn)
     } catch let entry as UnreadableEntry {
       throw JournalFiles(directory: compaction.directory).unreadable(entry.position, because: entry.reason)
     }
-  }
-
-  /// Whether the snapshot or the journal after it has confirmed a version.
-  func hasConfirmed(_ version: ReleaseVersion) throws -> Bool {
-    guard restoredVersion < version else { return true }
-    var latest = restoredVersion
-    try journal.replay { position, payload in
-      for case .versionSet(let set) in try RecordedTurn(position, payload).entries { latest = set }
-    }
-    return latest >= version
   }
 
   /// Repeats the writes to the archive that may be missing at a start. `state` is the state before the entry.
@@ -243,10 +240,9 @@ package struct MasterFiles {
     let wall: WallTime
     let bytes: Int
 
-    init(_ position: UInt64, _ payload: [UInt8]) throws {
-      (entries, wall) = try UnreadableEntry.name(position) { try decodeGroup(payload) }
-      self.position = position
-      bytes = payload.count
+    static func decode(_ payload: [UInt8], at position: UInt64) throws -> RecordedTurn {
+      let group = try UnreadableEntry.name(position) { try decodeGroup(payload) }
+      return RecordedTurn(position: position, entries: group.entries, wall: group.at, bytes: payload.count)
     }
   }
 

@@ -25,6 +25,8 @@ package struct RestoredState: Sendable {
   private(set) var unreadable: UInt64 = 0
   /// Results that a standby couldn't write to its history.
   var unwrittenEnds: [TaskEnd] = []
+  /// Translates the journal until an entry raises the state's version to today's.
+  var earlierRecords = EarlierRecords()
 
   package init() {}
 
@@ -38,11 +40,10 @@ package struct RestoredState: Sendable {
   /// - Parameters:
   ///   - parts: The parts of a snapshot, in order.
   ///   - position: The last position of the journal that is included.
+  ///   - version: The version whose format the parts have.
   /// - Throws: The reason why the parts can't be decoded.
-  init(from parts: [[UInt8]], at position: UInt64) throws {
-    var restoration = Restoration()
-    for part in parts { try restoration.restore(decodeSnapshotPart(part)) }
-    (state, wall) = try restoration.finish()
+  init(from parts: [[UInt8]], at position: UInt64, version: ReleaseVersion) throws {
+    try restore(version, isUrgent: false) { try parts.forEach($0) }
     self.position = position
     bytes = parts.reduce(0) { $0 + $1.count }
   }
@@ -51,16 +52,16 @@ package struct RestoredState: Sendable {
   ///   - snapshots: The snapshots to choose from.
   ///   - isUrgent: Whether to use all CPUs, because the cluster waits for the result.
   ///   - warn: Called with a sentence for each snapshot that is skipped.
-  /// - Throws: `JournalError` if a snapshot belongs to another cluster or has a newer format.
+  /// - Throws: `JournalError` if a snapshot belongs to another cluster or has an unknown format.
   init(from snapshots: any Snapshots, isUrgent: Bool, warn: (String) -> Void) throws {
     let list = try snapshots.list(warn: warn)
     unreadable = list.unreadable
     for manifest in list.complete {
       do {
-        (state, wall) = try Self.read(manifest, of: snapshots, isUrgent: isUrgent)
-        position = manifest.position
-        bytes = manifest.unpackedBytes
+        try restore(manifest, of: snapshots, isUrgent: isUrgent)
         return
+      } catch let error as JournalError where error.isAboutFormat {
+        throw error
       } catch let error as JournalError where error.code != .damaged {
         unreadable = max(unreadable, manifest.position)
         warn(
@@ -76,21 +77,36 @@ package struct RestoredState: Sendable {
   /// Reads the state of one snapshot.
   /// - Throws: `JournalError`, or the reason why its parts can't be decoded.
   init(_ manifest: SnapshotManifest, of snapshots: any Snapshots) throws {
-    (state, wall) = try Self.read(manifest, of: snapshots, isUrgent: true)
+    try restore(manifest, of: snapshots, isUrgent: true)
+  }
+
+  private mutating func restore(_ manifest: SnapshotManifest, of snapshots: any Snapshots, isUrgent: Bool)
+    throws
+  {
+    try restore(ReleaseVersion(number: manifest.version), isUrgent: isUrgent) {
+      try snapshots.read(manifest, $0)
+    }
     position = manifest.position
     bytes = manifest.unpackedBytes
   }
 
-  private static func read(
-    _ manifest: SnapshotManifest,
-    of snapshots: any Snapshots,
-    isUrgent: Bool
-  ) throws -> (ClusterState, WallTime) {
+  private mutating func restore(
+    _ version: ReleaseVersion,
+    isUrgent: Bool,
+    forEachPart: (([UInt8]) throws -> Void) throws -> Void
+  ) throws {
+    guard version.isCurrent else {
+      var snapshot = EarlierSnapshot()
+      try forEachPart { try snapshot.restore($0) }
+      (state, wall) = try snapshot.finish()
+      earlierRecords = snapshot.records
+      return
+    }
     var restoration = Restoration()
     if isUrgent {
       // Restoring a part takes as long as decoding it. More parts at once would only delay the first one.
       var decodingQueue = OrderedParallelMap<SnapshotPart>(countMax: 2)
-      try snapshots.read(manifest) { part in
+      try forEachPart { part in
         try decodingQueue.add(bytes: part.count) {
           try decodeSnapshotPart(part)
         } take: {
@@ -99,9 +115,9 @@ package struct RestoredState: Sendable {
       }
       try decodingQueue.finish { try restoration.restore($0) }
     } else {
-      try snapshots.read(manifest) { try restoration.restore(decodeSnapshotPart($0)) }
+      try forEachPart { try restoration.restore(decodeSnapshotPart($0)) }
     }
-    return try restoration.finish()
+    (state, wall) = try restoration.finish()
   }
 
   /// The results of tasks in the last groups.
@@ -121,13 +137,30 @@ package struct RestoredState: Sendable {
     }
   }
 
-  /// Applies the payload of the next position.
+  /// Applies the payload of the next position. `prepare` gets each entry with the state before it.
   /// - Returns: Its entries.
   @discardableResult
-  mutating func apply(_ payload: [UInt8], at position: UInt64) throws -> [JournalEntry] {
-    let group = try UnreadableEntry.name(position) { try decodeGroup(payload) }
-    apply(group.entries, at: position, group.at, bytes: payload.count) { _, _ in }
-    return group.entries
+  mutating func apply(
+    _ payload: [UInt8],
+    at position: UInt64,
+    prepare: (JournalEntry, ClusterState) throws -> Void = { _, _ in }
+  ) throws -> [JournalEntry] {
+    if state.version.isCurrent {
+      let group = try UnreadableEntry.name(position) { try decodeGroup(payload) }
+      try apply(group.entries, at: position, group.at, bytes: payload.count, prepare: prepare)
+      return group.entries
+    }
+    let group = try EarlierRecords.group(payload)
+    var entries: [JournalEntry] = []
+    for fact in group.facts {
+      for entry in try earlierRecords.entries(for: fact, after: state) {
+        try prepare(entry, state)
+        state.apply(entry)
+        entries.append(entry)
+      }
+    }
+    noteGroup(entries, at: position, group.at, bytes: payload.count)
+    return entries
   }
 
   /// The number of terms to skip if the cluster continues from this state.
@@ -139,7 +172,7 @@ package struct RestoredState: Sendable {
   @discardableResult func write(to snapshots: FileSnapshots, beforeEachPart: () throws -> Void = {}) throws
     -> SnapshotManifest
   {
-    try snapshots.write(position: position, version: state.version) { add in
+    try snapshots.write(position: position, version: ReleaseVersion.current.series) { add in
       try state.forEachPart(at: wall) { part in
         try beforeEachPart()
         try add(encodeSnapshotPart(part))
@@ -165,6 +198,15 @@ package struct RestoredState: Sendable {
       try prepare(entry, state)
       state.apply(entry)
     }
+    noteGroup(entries, at: position, wall, bytes: bytes)
+  }
+
+  private mutating func noteGroup(
+    _ entries: [JournalEntry],
+    at position: UInt64,
+    _ wall: WallTime,
+    bytes: Int
+  ) {
     self.position = position
     self.wall = max(self.wall, wall)
     journalBytes += bytes
@@ -179,12 +221,9 @@ extension ClusterState {
   /// The IDs of the listed tokens and the invitations.
   var logins: [UInt64] { credentials.records.values.filter(\.isTokenOrInvitation).map(\.id).sorted() }
 
-  /// Checks that this program can continue the cluster.
-  /// - Returns: The version of the cluster, or the one that a new cluster gets.
-  @discardableResult func checkVersion() throws -> ReleaseVersion {
-    guard term != Term(0) else { return ReleaseVersion.current.series }
-    try version.checkWritable("the cluster")
-    return version
+  /// Checks that the journal continues in today's format, so that a command may append to it.
+  func checkIsMigrated() throws(JournalError) {
+    if term != Term(0), !version.isCurrent { throw version.mismatch(of: "the cluster") }
   }
 }
 

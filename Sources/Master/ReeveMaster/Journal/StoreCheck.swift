@@ -92,7 +92,7 @@ package struct StoreCheck: Sendable {
   /// A busy master can disturb several checks in a row.
   private static let triesMax = 5
 
-  /// Checks the newest snapshot and the journal in etcd. `note` gets the entries of the journal.
+  /// Checks the newest snapshot and the journal in etcd. `note` gets at least the results in the journal.
   package static func run(on store: EtcdStore, note: ([JournalEntry]) throws -> Void = { _ in }) async throws
     -> StoreCheck
   {
@@ -116,7 +116,7 @@ package struct StoreCheck: Sendable {
     var parts: [[UInt8]] = []
     var state = RestoredState()
     if let snapshot = try await journal.readSnapshot({ parts.append($0) }) {
-      state = try RestoredState(from: parts, at: snapshot.position)
+      state = try RestoredState(from: parts, at: snapshot.position, version: snapshot.version)
       snapshots = [snapshot.position]
     }
     let first = try await journal.firstPosition()
@@ -131,11 +131,10 @@ package struct StoreCheck: Sendable {
     while try await journal.read(
       after: position,
       { next, payload in
-        try note(next > state.position ? state.apply(payload, at: next) : decodeGroup(payload).entries)
+        try note(next > state.position ? state.apply(payload, at: next) : EarlierRecords.results(in: payload))
         position = next
       }
     ) {}
-    try state.state.checkVersion()
     restored = state
   }
 
@@ -156,7 +155,8 @@ package struct StoreCheck: Sendable {
         // A master needs only the newest snapshot, even if the journal before it is damaged.
         guard var olderState = exchange(&state, with: snapshot) else { continue }
         try olderState.advance(through: manifest.position, of: journal)
-        if olderState.state != snapshot.state {
+        // Today's replay derives values that an earlier format lacks.
+        if ReleaseVersion(number: manifest.version).isCurrent, olderState.state != snapshot.state {
           warn(
             "the snapshot at position \(manifest.position) doesn't match the journal and the "
               + "previous snapshot"
@@ -171,7 +171,10 @@ package struct StoreCheck: Sendable {
     let expected = JournalExpectation(cluster: cluster.value, after: newest.position, termRecord: termRecord)
     position = try journal.check(expecting: expected, warn: warn)
     try newest.advance(through: position, of: journal) { try note($1) }
-    try newest.state.checkVersion()
+    // Damage in the archive is no question of its format. `warnings` reports it.
+    do {
+      try ArchiveMigration(of: ArchiveFile(in: directory).path)?.check(against: &newest.earlierRecords)
+    } catch is SQLiteDatabase.Failure {}
     restored = newest
     self.warnings = warnings
   }

@@ -22,24 +22,24 @@ package struct StoreLayout: Sendable {
   var backupToImport: String { "\(data)/\(Self.importName)" }
   static let importName = "import.backup"
 
-  /// The backup that the leader saves before it confirms a version.
-  func backup(before version: ReleaseVersion) -> String { "\(data)/before-\(version.seriesName).backup" }
+  /// A data directory with the masters' files as the previous version has left them.
+  var upgradeBackup: String { "\(data)/before-\(ReleaseVersion.current.seriesName)" }
 
   private static let markPrefix = "version-"
+  /// An empty file in a master's directory. Its name stops earlier programs before they open anything.
+  static let markName = markPrefix + ReleaseVersion.current.seriesName
 
-  /// Puts the version into the name of an empty file, so that a wrong program stops before it opens anything.
-  ///
-  /// A failure is harmless, because the journal has the version too. With etcd, the directory doesn't exist.
-  func mark(_ version: ReleaseVersion) {
-    _ = mknod("\(shared)/\(Self.markPrefix)\(version.seriesName)", S_IFREG | 0o600, 0)
-  }
+  /// Records that this version may change the files in a master's directory.
+  static func mark(_ directory: String) throws { try writeWhole("", to: "\(directory)/\(markName)") }
+
+  static func isMarked(_ directory: String) -> Bool { access("\(directory)/\(markName)", F_OK) == 0 }
 
   private func checkMarks() throws(Refusal) {
     let names = (try? FileManager.default.contentsOfDirectory(atPath: shared)) ?? []
     let marks = names.filter { $0.hasPrefix(Self.markPrefix) }.compactMap {
       ReleaseVersion(String($0.dropFirst(Self.markPrefix.count)))
     }
-    do throws(JournalError) { try marks.max()?.checkWritable("the cluster in \(data.quoted)") } catch {
+    do throws(JournalError) { try marks.max()?.checkReadable("the cluster in \(data.quoted)") } catch {
       throw Refusal(.conflict, field: "data", error.message, hint: error.hint)
     }
   }
@@ -119,7 +119,7 @@ package struct StoreLayout: Sendable {
   }
 
   /// Rejects a store other than the one that the directory's cluster uses, because it would lack the jobs.
-  /// It also rejects a cluster whose version this program can't continue.
+  /// It also rejects a cluster whose version this program can't read.
   package func check(usesEtcd: Bool) throws(Refusal) {
     try checkMarks()
     if usesEtcd ? cluster(usesEtcd: false) != nil : hasOnlyCopies {

@@ -66,7 +66,7 @@ package struct StoreRepair: Sendable {
     let journal = JournalFiles(directory: lease.directory)
     let record = try? TermFile(under: lease, of: cluster).record
     try read(journal, reaching: record?.position ?? 0)
-    try remaining.state.checkVersion()
+    try remaining.state.checkIsMigrated()
     guard remaining.unreadable <= position else {
       throw Refusal(
         .unavailable,

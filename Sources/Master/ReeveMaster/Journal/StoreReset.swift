@@ -118,6 +118,7 @@ package struct StoreReset: Sendable {
     guard try await store.cluster() != nil else { throw Self.nothingLeft("the store") }
     // The check comes first, because a damaged store may need the copies on this machine.
     let remaining = try await StoreCheck.run(on: store).restored
+    try remaining.state.checkIsMigrated()
     let highest = leases.compactMap { try? TermFile(under: $0, of: cluster).record?.highest }.max() ?? 0
     try await store.passOver(
       max(highest, remaining.state.term.rawValue, try await store.highestTerm()) + remaining.skippedTerms

@@ -45,7 +45,7 @@ package struct StoreRestore: Sendable {
     self.layout = layout
     self.store = store
     backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
-    restored = try RestoredState(from: parts, at: backup.position)
+    restored = try RestoredState(from: parts, at: backup.position, version: BackupFile.version(of: path))
     highestTerm = restored.state.term.rawValue
     let directories = layout.directories(usesEtcd: false) + layout.directories(usesEtcd: true)
     leases = try directories.map { try FileLease.acquireUnused($0) }
@@ -106,6 +106,7 @@ package struct StoreRestore: Sendable {
     let snapshots = try FileSnapshots(of: backup.cluster, in: staging)
     let position = store == nil ? backup.position : max(backup.position, UInt64(term) * Self.positionsPerTerm)
     var state = restored.state
+    state.apply(.versionSet(ReleaseVersion.current.series))
     state.apply(.accessChanged(.dropped(endedLogins)))
     let snapshot = try RestoredState(state, at: position, restored.wall).write(to: snapshots)
     try backup.cluster.adopt(in: staging)
@@ -138,6 +139,7 @@ package struct StoreRestore: Sendable {
     let terms = try TermFile(in: directory, of: backup.clusterValue)
     try terms.accept(restored.state.term.rawValue, at: backup.position)
     try terms.skip(through: term)
+    try StoreLayout.mark(directory)
   }
 
   private func replaceFiles(by staged: String, as target: String) throws {
@@ -175,7 +177,7 @@ extension StoreRestore {
     if hasOldFiles {
       let replaced = StoreLayout(data).replaced(cluster, by: "restored")
       for name in try FileManager.default.contentsOfDirectory(atPath: directory)
-      where !["cluster", "lease", "lock", "term"].contains(name) {
+      where !["cluster", "lease", "lock", "term", StoreLayout.markName].contains(name) {
         try moveDurably("\(directory)/\(name)", to: "\(replaced)/\(name)")
       }
     }

@@ -60,6 +60,10 @@ package struct TokenReplacement: Sendable {
 
   private func commitToFiles(warn: (String) -> Void) throws -> TokenChange {
     guard let lease = leases.first else { throw StoreReset.isInUse(layout.shared) }
+    // Opening the files would migrate the archive without a backup.
+    if !StoreLayout.isMarked(lease.directory) {
+      try StoreCheck.run(in: lease.directory, of: layout).restored.state.checkIsMigrated()
+    }
     let files = try MasterFiles(under: lease, warn: warn)
     var restored = files.restored
     restored.state = files.takeState()
@@ -100,7 +104,7 @@ package struct TokenReplacement: Sendable {
 
   /// Makes the new token durable, and returns it with the entries for the journal.
   private func prepare(after state: ClusterState) throws -> (TokenChange, Token) {
-    try state.checkVersion()
+    try state.checkIsMigrated()
     let committed = committedToken(in: state)
     if committed == nil { try old?.checkIsNotRetired(in: state) }
     let new = committed ?? Token.random(replacing: old)

@@ -51,6 +51,7 @@ final class EtcdStandby: Sendable {
     let ownAddress = "\(proxies.address)"
     // Each master has its own directory, and the lease in etcd decides.
     let files = try FileLease(taking: "\(options.data)/masters/\(ownAddress)", on: nil)
+    try StoreMigration(under: files, in: StoreLayout(options.data)).prepare(log: log)
     // A new master starts with the snapshot in etcd, because the whole journal may be long.
     var hasNoClusterID = try ClusterID.read(in: files.directory) == nil
     let cluster = try await cluster(of: files.directory)
@@ -127,7 +128,6 @@ final class EtcdStandby: Sendable {
   private func prepare(_ files: FileLease, for journal: EtcdLog, of cluster: ClusterID, isEmpty: Bool)
     async throws
   {
-    try await JournalCopy.checkVersion(of: journal, in: store)
     let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
     if isEmpty || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
   }

@@ -54,16 +54,6 @@ struct JournalCopy {
     try await checkOrigin(journal)
   }
 
-  /// Rejects a cluster that is too old for this program, before a replay writes to the copy.
-  static func checkVersion(of journal: EtcdLog, in store: EtcdStore) async throws {
-    let version = try await journal.manifest()?.version ?? .baseline
-    guard !version.isWritable else { return }
-    // A later entry may raise the version. The standby handles other problems when it meets them.
-    do { _ = try await StoreCheck.run(on: store) } catch let error as JournalError {
-      if error.code == .olderFormat { throw error }
-    }
-  }
-
   /// Replaces the copy by the newest snapshot in etcd.
   static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
     var parts: [[UInt8]] = []
@@ -155,9 +145,8 @@ struct JournalCopy {
   /// - Returns: Whether there may be more.
   mutating func catchUp(with journal: EtcdLog) async throws -> Bool {
     let hasMore = try await journal.read(after: restored.position) { [files] position, payload in
-      let (entries, wall) = try UnreadableEntry.name(position) { try decodeGroup(payload) }
       // The archive comes before the journal, so that a restart needn't write it again.
-      try restored.apply(entries, at: position, wall, bytes: payload.count) { entry, state in
+      let entries = try restored.apply(payload, at: position) { entry, state in
         try Self.orReopen { try files.archive.replay(entry, on: state, history: files.history) }
       }
       try Self.orReopen { _ = try files.journal.append(payload) }
@@ -165,9 +154,6 @@ struct JournalCopy {
       try files.noteTerms(in: entries)
     }
     Metric.term.meter.set(restored.state.term.rawValue)
-    // A master that was away for long passes through versions that it can only read.
-    if hasMore, !restored.state.version.isWritable { return true }
-    try restored.state.checkVersion()
     return hasMore
   }
 
@@ -181,9 +167,7 @@ struct JournalCopy {
       guard let result = running.result else { return }
       snapshot = nil
       restored.noteSnapshot(bytes: try result.get().unpackedBytes, includedBytes: running.journalBytes)
-    } else if restored.state.version.isWritable,
-      restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes)
-    {
+    } else if restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes) {
       try Self.orReopen {
         try files.archive.reconcile(with: restored.state)
         try files.archive.expire(after: options.keepHistory)

@@ -23,6 +23,7 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
     runtime.racks.insert(outbox, for: session)
     let name = LatestValue<String>()
     let allowance = LatestValue<TimeSpan>()
+    let version = LatestValue<String>()
     var silence = TimeSpan.zero
     defer {
       _ = runtime.racks.remove(session)
@@ -43,9 +44,10 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
         handle: { message in
           if name.value == nil {
             allowance.value = .microseconds(Int64(message.hello.allowanceMicros))
+            version.value = message.hello.version
             name.value = try handle(hello: message, on: session)
           } else {
-            try handle(message, after: parts, on: session)
+            try handle(message, after: parts, on: session, of: version.value ?? "")
           }
         }
       )
@@ -82,16 +84,19 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
   private func handle(
     _ message: Reeve_V1_RackUp,
     after parts: MessageParts<RackReport>,
-    on session: SessionNumber
+    on session: SessionNumber,
+    of version: String
   ) throws {
+    func wholeReport(_ field: String, _ wire: Reeve_V1_RackReport) throws -> RackReport {
+      var report = try parts.join(RackReport(field, wire: wire))
+      report.consider(version: version)
+      return report
+    }
     switch message.message {
-    case .statement(let report):
-      runtime.post(.rackRegistered(session, try parts.join(RackReport("statement", wire: report))))
-    case .report(let report):
-      runtime.post(.rackReported(session, try parts.join(RackReport("report", wire: report))))
+    case .statement(let wire): runtime.post(.rackRegistered(session, try wholeReport("statement", wire)))
+    case .report(let wire): runtime.post(.rackReported(session, try wholeReport("report", wire)))
     case .part(let part): parts.add(try RackReport("part", wire: part))
     case .heartbeat: break
-    case nil where message.hasUnknownFields: break
     case .hello, nil:
       throw RPCError(code: .invalidArgument, message: "a hello is only allowed at the start of a stream")
     }

@@ -46,7 +46,6 @@ extension SchedulerService {
     guard let request = try? Reeve_V1_RunRequest(serializedBytes: bytes), let context = call.context else {
       throw Refusal(.syntax, "can't read the request of Run", hint: "use the cluster's version of `reeve`")
     }
-    try context.peer.version?.checkFields(of: request)
     return (try await submit(request: request.submission, context: context), request.outputTask)
   }
 }

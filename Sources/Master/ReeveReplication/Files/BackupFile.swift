@@ -1,7 +1,7 @@
 import Glibc
 package import ReeveModel
 
-/// The file of `reeve store save`: a line with the cluster's version, and then frames, each after its length.
+/// The file of `reeve store save`: a line with the version of its format, and then frames, each after its length.
 ///
 /// The last byte of a payload is its `Kind`. The summary comes last, and shows that the file is complete.
 /// Only one task may add to it at a time.
@@ -55,14 +55,14 @@ package final class BackupFile: @unchecked Sendable {
   }
 
   /// Completes the backup. It is durable on return.
-  package func finish(summary: [UInt8], version: ReleaseVersion) throws {
-    try file.write(Self.firstLine(version)[...], at: 0)
+  package func finish(summary: [UInt8]) throws {
+    try file.write(Self.firstLine(.current)[...], at: 0)
     try add(.summary, summary)
     try file.sync()
     try moveDurably(file.path, to: path)
   }
 
-  /// The version of the cluster that was saved.
+  /// The version that has saved the backup.
   /// - Throws: `JournalError` if the file isn't a backup.
   package static func version(of path: String) throws -> ReleaseVersion {
     let line = try Descriptor(opening: path, flags: O_RDONLY).read(firstLineBytes, at: 0)
@@ -82,7 +82,7 @@ package final class BackupFile: @unchecked Sendable {
     throws -> [UInt8]
   {
     let file = try Descriptor(opening: path, flags: O_RDONLY)
-    try version(of: path).checkWritable("the backup \(path)")
+    try version(of: path).checkReadable("the backup \(path)")
     var offset = firstLineBytes
     var count = UInt64(1)
     let size = try file.size()

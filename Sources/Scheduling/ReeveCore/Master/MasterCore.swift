@@ -264,8 +264,6 @@ package struct MasterCore: Core {
 
   private mutating func lead(_ term: Term, at now: Now, into effects: inout [MasterEffect]) {
     let isNewCluster = cluster.state.term == Term(0)
-    let version = ReleaseVersion.current.series
-    if isNewCluster, cluster.state.version < version { commit(.versionSet(version), into: &effects) }
     commit(.termBegan(term), into: &effects)
     if isNewCluster { commit(.policySet(.ofNewCluster), into: &effects) }
     leadership.begin(at: now.wall)

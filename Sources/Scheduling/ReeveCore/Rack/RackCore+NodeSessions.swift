@@ -37,7 +37,7 @@ extension RackCore {
     locality.catalogue.forget(node)
     nodes.record([NodeImage](), of: node)
     recheckReservations(on: node)
-    if !registration.health.isHealthy { dropReservations(on: node) }
+    if !nodes[node].health.isHealthy { dropReservations(on: node) }
     releaseStrays(of: node)
     let isFromOlderGeneration =
       previousNode.map { $0.welcomed != master.generation.map { nodes.generation(of: node, in: $0) } }

@@ -110,7 +110,7 @@ extension OperatorCommand {
       .removeFramework, .requeue, .signal, .update:
       .manageJob
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
-      .confirmUpgrade, .pools:
+      .pools:
       .manageCluster
     case .acceptDataSet: .manageCluster
     case .removeNode: .manageAccess
@@ -139,7 +139,6 @@ extension OperatorCommand {
     case .role(let change): ("set-role", change.name)
     case .user(let change): ("set-user", change.name)
     case .schedule(let command): ("\(command.audited.verb)-schedule", command.audited.object)
-    case .confirmUpgrade(let version): ("confirm-upgrade", version.seriesName)
     case .forgetRole(let name): ("forget-role", name)
     case .removeFramework(let id): ("remove-framework", id.text)
     case .drain(let nodes, _, _): ("drain", Self.list(nodes))

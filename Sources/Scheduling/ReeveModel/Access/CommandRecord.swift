@@ -33,7 +33,6 @@ extension OperatorCommand {
     case .role: "roles set"
     case .user: "users set"
     case .schedule(let command): "schedules \(command.audited.verb)"
-    case .confirmUpgrade: "masters confirm"
     case .forgetRole: "roles forget"
     case .removeFramework: "frameworks remove"
     case .drain, .windows(_, .plan): "nodes drain"

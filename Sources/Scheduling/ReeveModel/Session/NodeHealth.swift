@@ -23,6 +23,19 @@ package struct NodeHealth: Hashable, Sendable {
   }
 
   package var isHealthy: Bool { problem.isEmpty && interruption == nil }
+
+  /// Adds a problem if a process that launches the node's tasks has an earlier version. It may not understand
+  /// today's launches, but can still finish its running tasks.
+  /// - Parameters:
+  ///   - version: The release of the process. Empty: it is unknown.
+  ///   - process: Its name in the problem, such as "agent".
+  /// - Returns: The health that the schedulers use.
+  package func considering(_ version: String, of process: String) -> NodeHealth {
+    guard isHealthy, ReleaseVersion.isOutdated(version) else { return self }
+    return NodeHealth(
+      problem: "its \(process) has version \(version): upgrade it to \(ReleaseVersion.current)"
+    )
+  }
 }
 
 /// The progress of a node whose machine is about to be taken away. The raw values are part of the protocol.

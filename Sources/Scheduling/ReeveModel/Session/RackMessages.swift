@@ -113,6 +113,15 @@ package struct RackReport: Hashable, Sendable {
   package var preempted: [PreemptedAttempt]
   package var data = DataExchange()
 
+  /// Takes all nodes out of service if the rack scheduler has an earlier version. Their tasks continue.
+  package mutating func consider(version: String) {
+    guard ReleaseVersion.isOutdated(version) else { return }
+    for i in nodes.indices { nodes[i].health = nodes[i].health.considering(version, of: "rack scheduler") }
+    for i in offer?.nodes.indices ?? 0..<0 where offer?.nodes[i].availability.isInService == true {
+      offer?.nodes[i].availability = .outOfService
+    }
+  }
+
   package init() {
     countedIn = 0
     waiting = []

@@ -53,8 +53,6 @@ package enum OperatorCommand: Hashable, Sendable {
   case acceptDataSet(String, node: String)
   case pools(PoolCommand)
   indirect case channel(ChannelCommand)
-  /// Raises the version of the cluster. The caller has checked that all processes run it.
-  case confirmUpgrade(ReleaseVersion)
 
   /// Whether the command can run ended tasks again.
   package var startsSeries: Bool { if case .retry = self { true } else { self == .requeue(alsoEnded: true) } }
@@ -65,7 +63,7 @@ package enum OperatorCommand: Hashable, Sendable {
     case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
       .moveRack,
       .moveNodes, .schedule, .acceptDataSet,
-      .removeNode, .pools, .channel, .confirmUpgrade:
+      .removeNode, .pools, .channel:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .complete, .deleteFiles,
       .forget,

@@ -77,7 +77,7 @@ package final class PeerCheck: ServerInterceptor {
         connections.watchOwner(of: token, on: connection, in: active)
       }
       if context.descriptor.isInternal { peer.version = request.metadata.version }
-      try peer.version?.checkDistance(of: peer.process?.name)
+      try peer.version?.checkIsKnown(of: peer.process?.name)
       socket = try connections.channel(of: connection)
       if let caller = peer.caller { budget = budgets?.budget(of: caller, on: socket) }
       if request.metadata.contains(where: { $0.key == SilenceDetector.header }) {
@@ -93,7 +93,6 @@ package final class PeerCheck: ServerInterceptor {
         error: isUnknown ? RPCError(error, as: .unauthenticated) : RPCError(error)
       )
     }
-    let request = peer.version?.checkingFields(of: request, to: context.descriptor) ?? request
     var context = context
     context.transportSpecific = ServerContext.Admission(
       peer: peer,
@@ -106,7 +105,6 @@ package final class PeerCheck: ServerInterceptor {
       }
     response.accepted = response.accepted.map { contents in
       var contents = contents
-      if peer.version != nil { contents.metadata.addVersion() }
       if peer.identity != .anonymous, let list = masters?.value {
         contents.metadata.addString(list, forKey: MasterEndpoints.header)
       }

@@ -2,7 +2,6 @@ import ArgumentParser
 import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
-import ReeveModel
 import ReeveOutput
 
 struct ListMasters: Command {
@@ -22,14 +21,6 @@ struct ListMasters: Command {
     let output = ListOutput<MasterRow>(list.format)
     output.page(masters.map { MasterRow($0) } + response.lostAddresses.map { MasterRow(lostAt: $0) })
     output.end()
-    if let oldest = masters.compactMap({ ReleaseVersion($0.version) }).min()?.series,
-      let confirmed = ReleaseVersion(response.clusterVersion), oldest > confirmed
-    {
-      StandardError.notice(
-        "the masters run \(oldest.seriesName), but the cluster still has version \(response.clusterVersion)",
-        hint: "when all racks and nodes are upgraded, run `reeve masters confirm \(oldest.seriesName)`"
-      )
-    }
     return ExitStatus.done
   }
 }

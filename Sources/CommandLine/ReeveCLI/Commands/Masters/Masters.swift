@@ -9,7 +9,7 @@ struct Masters: ParsableCommand {
         reeve masters          List the leader and the standbys
         reeve masters promote  Make a standby the leader
       """,
-    subcommands: [ListMasters.self, PromoteMaster.self, ConfirmUpgrade.self],
+    subcommands: [ListMasters.self, PromoteMaster.self],
     defaultSubcommand: ListMasters.self
   )
 }

@@ -26,7 +26,7 @@ enum ClusterMethods {
     .unary(Method.UpdatePolicy.descriptor, .manageCluster) { try await updatePolicy($0, $1) },
     .unary(Method.ListMasters.descriptor, .view) { await listMasters($0, $1) },
     .unary(Method.PromoteMaster.descriptor, .manageCluster) { try await promoteMaster($0, $1) },
-    .unary(Method.ConfirmUpgrade.descriptor, .manageCluster) { try await confirmUpgrade($0, $1) },
+    .unary(Method.ConfirmUpgrade.descriptor, .manageCluster) { request, _ in try confirmUpgrade(request) },
   ]
 
   private static let defaultQueueLimit = 100
@@ -85,13 +85,13 @@ enum ClusterMethods {
     let newest = masters.compactMap { ReleaseVersion($0.version) }.max() ?? .current
     return .with {
       $0.masters = masters.map { Reeve_Api_V1_Master($0, newest: newest) }
-      $0.clusterVersion = call.runtime.upgrade.version.seriesName
+      $0.clusterVersion = ReleaseVersion.current.seriesName
       $0.lostAddresses = lostAddresses
     }
   }
 
-  private static func confirmUpgrade(_ request: Reeve_Api_V1_ConfirmUpgradeRequest, _ call: UserCall)
-    async throws
+  /// The released API has this method, although an upgrade needs no confirmation.
+  private static func confirmUpgrade(_ request: Reeve_Api_V1_ConfirmUpgradeRequest) throws
     -> Reeve_Api_V1_ConfirmUpgradeResponse
   {
     guard let version = ReleaseVersion(request.version) else {
@@ -102,11 +102,15 @@ enum ClusterMethods {
         hint: "name one such as \(ReleaseVersion.current.seriesName)"
       )
     }
-    let backup = try await call.runtime.upgrade.confirm(version, for: call)
-    return .with {
-      $0.clusterVersion = version.seriesName
-      $0.backupPath = backup
+    guard version.isCurrent else {
+      throw Refusal(
+        .conflict,
+        field: "version",
+        "the leader runs \(ReleaseVersion.current), not \(version.seriesName)",
+        hint: "upgrade the masters, which migrate the cluster by themselves"
+      )
     }
+    return .with { $0.clusterVersion = version.seriesName }
   }
 
   private static func promoteMaster(_ request: Reeve_Api_V1_PromoteMasterRequest, _ call: UserCall)

@@ -60,9 +60,6 @@ extension MasterCore {
       return 1
     case .pools(let command): return try apply(command, at: now, into: &effects)
     case .channel(let command): return try apply(command, at: now, into: &effects)
-    case .confirmUpgrade(let version):
-      commit(.versionSet(version), into: &effects)
-      return 0
     case .close: return try closeJobs(selectors, .none, at: now, into: &effects)
     case .complete: return try closeJobs(selectors, OpenJob.completion, at: now, into: &effects)
     case .cancel: return try cancelTasks(selectors, at: now, into: &effects)

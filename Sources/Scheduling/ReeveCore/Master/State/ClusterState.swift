@@ -6,7 +6,7 @@ package import ReeveModel
 /// codes and usage of attempts are in the history, not here.
 package struct ClusterState: Equatable, Sendable {
   package private(set) var term = Term(0)
-  /// The version that all masters know. Check it before you use a later feature or format.
+  /// The version in whose format the journal continues. A leader raises it to its own before it decides.
   package private(set) var version = ReleaseVersion.baseline
   package internal(set) var lastGeneration = Generation.none
   /// Number of the next attempt in this term.
@@ -101,7 +101,7 @@ package struct ClusterState: Equatable, Sendable {
   package mutating func apply(_ entry: JournalEntry, queued: inout [TaskRange]) {
     switch entry {
     case .termBegan(let term): begin(term)
-    case .versionSet(let confirmed): version = confirmed
+    case .versionSet(let raised): version = raised
     case .jobSubmitted(let job): add(job, queued: &queued)
     case .jobAmended(let amendment): amend(amendment, queued: &queued)
     case .assigned(let rack, let first, let tasks): assign(tasks, to: rack, from: first)

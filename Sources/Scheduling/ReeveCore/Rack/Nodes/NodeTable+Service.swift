@@ -23,7 +23,8 @@ extension NodeTable {
 
   func windows(of node: Int) -> [Range<WallTime>] { services[rows[node].number]?.windows ?? [] }
 
-  package mutating func record(_ health: NodeHealth, of node: Int) {
+  package mutating func record(_ reported: NodeHealth, of node: Int) {
+    let health = reported.considering(rows[node].version, of: "agent")
     let previousHealth = rows[node].health
     guard previousHealth != health else { return }
     rows[node].health = health
