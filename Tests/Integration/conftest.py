@@ -27,7 +27,7 @@ from storage import weed
 
 SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go machine quality".split()
 SUITES += ["browser", "screens", "etcd", "libraries", "frameworks", "genomics", "network", "steps", "mpi", "hostile"]
-SUITES += ["workflows", "upgrade"]
+SUITES += ["workflows", "upgrade", "released"]
 # This includes the fixtures of a test. A failing wait ends earlier, with a better message.
 TEST_SECONDS_MAX = 600
 

@@ -240,6 +240,7 @@ class Sandbox:
         variables.update(PATH=f"{BASE / 'bin' if is_isolated else PROGRAMS}:{SYSTEM_PATH}", LANG="C.UTF-8")
         variables.update(REEVE_SHARED_DATA=SHARED_DATA, REEVE_PROGRAMS=PROGRAMS, REEVE_SWIFT=SWIFT)
         passed_prefixes = ("REEVE_CHAOS_", "REEVE_SLURM_", "REEVE_WORKFLOWS_", "REEVE_RECORD", "REEVE_UPGRADE_FROM", "REEVE_OPTIMISED")
+        passed_prefixes += ("REEVE_RELEASED_COMMIT",)
         variables.update({name: value for name, value in os.environ.items() if name.startswith(passed_prefixes)})
         command = [*(UNSHARE if is_isolated else []), sys.executable, Path(__file__).resolve(), name, *command]
         self.process = subprocess.Popen(
