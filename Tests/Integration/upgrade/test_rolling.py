@@ -95,7 +95,7 @@ def test_a_node_with_an_older_process_keeps_its_tasks_and_gets_no_new_ones(store
     await_problem("n1", "agent")
     outlast_node_timeout()
     assert {task["state"] for task in cluster.json("ps", "new")} == {"pending"}
-    assert OLD.version in cluster.reeve("explain", "new")
+    assert "pending: unhealthy" in cluster.reeve("explain", "new")
 
     cluster.install(NEW, "n1")
     cluster.reeve("wait", "new")

@@ -3,6 +3,7 @@ import ReeveCore
 import ReeveMaster
 import ReeveModel
 import ReeveReplication
+import ReeveRuntime
 import ReeveTestSupport
 import ReeveWire
 import SwiftProtobuf
