@@ -3,7 +3,7 @@
 # Agents need these programs next to `reeve`.
 node_programs=(reeve-spawn reeve-driver reeve-step reeve-pmix reeve-relay)
 
-default_suites=(style unit parsers simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts steps hostile workflows)
+default_suites=(style unit parsers simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts steps hostile workflows released)
 optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi fuzz sanitizers upgrade)
 # These search through seeds, test the packages, or are benchmarks.
 optimised_suites=(simulator packages machine quality)

@@ -64,6 +64,7 @@ THOROUGH_MODES = ("suite", "filter", "all")
 QUICK_TARGETS = r"^Reeve(Model|Core|JobFile|Simulation)Tests\."
 # Unoptimised programs need several times the CPU time, so plain `Scripts/test` has a part of each area. CI has the rest.
 CI_LANES = {"cluster-alone", "etcd-cluster", "hostile", "libraries-adapters", "manual-rendered", "pools", "scripts", "simulator"}
+CI_LANES |= {"released"}
 MAIN_CLUSTER_SUITES = (
     "Constraint Data Dependency Drain Framework GPUFraction HTTP Join Limit Masters Metrics NodeLoss Output Pool Preemption "
     "Resize Run Script SwiftClient TaskUser TLS Up"
@@ -144,6 +145,8 @@ class Plan:
                 [
                     # A page runs a benchmark whose racks have the lowest priority. In one session, the other lanes can starve them.
                     swift("manual", width=2).wrapped(*OWN_SESSION),
+                    # It must not run beside the manual, because one page of both has a fixed address.
+                    pytest("released", jobs=2, needs=ALL_PROGRAMS),
                     self.api(),
                     pytest("bubblewrap", jobs=2),
                     pytest("pools"),
