@@ -19,7 +19,7 @@ import Testing
       SubmittedJob(
         number: JobNumber(number),
         firstTask: TaskNumber(UInt64(number)),
-        firstTemplate: TemplateNumber(number),
+        firstTemplate: TemplateNumber(ClusterState().nextTemplate.rawValue + number - 1),
         submitted: .ms(0),
         spec: spec
       )
