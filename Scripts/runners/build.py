@@ -23,6 +23,7 @@ import sys
 import time
 from pathlib import Path
 
+from system_inputs import TRACE_OPTIONS, find_changed_input, move_linker_trace, record_inputs, toolchain_program
 from workspace import ROOT, descendants, exit_on_signals, minutes
 
 SOURCES = ["Sources", "Tests", "Examples"]
@@ -33,9 +34,7 @@ LOCK_SECONDS_MAX = 600
 # Each of the 500 C++ files of BoringSSL parses these. Precompiling them saves three CPU minutes, and gives the same objects.
 STANDARD_HEADERS = "algorithm array atomic iterator limits memory optional string_view type_traits utility".split()
 ERRORS_SHOWN = 20
-# The programs contain these libraries of the system.
-STATIC_LIBRARIES = "c expat jansson mbedcrypto mbedtls mbedx509 sqlite3 yaml z zstd".split()
-SYSTEM_STAMP = "system.built"
+SYSTEM_STAMP = "system-sources.built"
 
 
 def is_test(name):
@@ -99,13 +98,6 @@ def describe_compiler():
     return subprocess.run(["swiftc", "--version"], capture_output=True, text=True).stdout
 
 
-def describe_system():
-    """Describes the inputs whose changes SwiftPM misses: headers of system libraries, their archives and linker scripts."""
-    archives = [Path(f"/usr/lib/{platform.machine()}-linux-gnu/lib{name}.a") for name in STATIC_LIBRARIES]
-    times = [str(archive.stat().st_mtime_ns) for archive in archives if archive.exists()]
-    return " ".join([checksum(ROOT / "Sources/System", list_files(ROOT / "Sources/System")), *times])
-
-
 def lock(path, seconds):
     """Returns the locked file, or `None` if the lock stays taken for this time."""
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -146,20 +138,23 @@ def claim_directory(name):
 
 @contextlib.contextmanager
 def intact(directory):
-    """Empties the directory unless it is as the last build left it. Compilers would trust a damaged file with the right time."""
-    record, compiler = directory.with_suffix(".json"), describe_compiler()
+    """Empties the directory unless it and its inputs are as the last build left them. Compilers would trust their times."""
+    record, compiler, before = directory.with_suffix(".json"), describe_compiler(), describe_files(directory)
     try:
-        is_intact = json.loads(record.read_text()) == [compiler, describe_files(directory)]
+        is_intact = json.loads(record.read_text()) == [compiler, before]
     except (OSError, ValueError):
         is_intact = False
-    if not is_intact and os.path.lexists(directory):
-        print(f"Building from the start, because {directory} or the compiler has changed since the last build.", flush=True)
+    changed = find_changed_input(directory) if is_intact else f"{directory} or the compiler"
+    if changed and os.path.lexists(directory):
+        print(f"Building from the start, because {changed} has changed since the last build.", flush=True)
         subprocess.run(["rm", "-rf", directory], check=True)
     record.write_text("")
     directory.mkdir(exist_ok=True)
+    start_ns = time.time_ns()
     try:
         yield
     finally:
+        record_inputs(directory, [name for name, _ in describe_files(directory).items() - before.items()], start_ns)
         record.write_text(json.dumps([compiler, describe_files(directory)]))
 
 
@@ -198,7 +193,8 @@ class Build:
         self.products = self.package / ".build/release"
         self.programs = programs_directory(is_optimised)
         self.log = self.programs / "build.log"
-        self.system = describe_system()
+        # SwiftPM misses changes of the headers and linker scripts in this folder.
+        self.system = checksum(ROOT / "Sources/System", list_files(ROOT / "Sources/System"))
         self.start = time.monotonic()
 
     def __enter__(self):
@@ -221,13 +217,12 @@ class Build:
     def precompile_headers(self):
         """Returns the path of the result. The options must match those of SwiftPM."""
         header, result = self.directory / "standard.h", self.directory / "standard.pch"
-        clang = Path(shutil.which("swift")).resolve().with_name("clang")
-        clang = [clang if clang.exists() else "clang", "-O2", "-fblocks", "-fPIC", "-std=c++17"]
-        # This check fails if an update of the system has changed a header.
+        clang = [toolchain_program("clang"), "-O2", "-fblocks", "-fPIC", "-std=c++17"]
+        # This check fails if the result is missing, or was made with other options.
         check = [*clang, "-include-pch", result, "-fsyntax-only", "-x", "c++", "/dev/null"]
         if subprocess.run(check, capture_output=True).returncode != 0:
             header.write_text("".join(f"#include <{name}>\n" for name in STANDARD_HEADERS))
-            self.run([*clang, "-fpch-instantiate-templates", "-x", "c++-header", header, "-o", result])
+            self.run([*clang, "-fpch-instantiate-templates", "-MD", "-x", "c++-header", header, "-o", result])
         return result
 
     def variables(self, selection):
@@ -262,7 +257,7 @@ class Build:
             # C stays optimised, because that costs almost no time.
             options += ["-Xswiftc", "-Onone", "-Xswiftc", "-no-emit-module-separately-wmo"]
         for goal in goals:
-            self.run(["swift", "build", *options, *goal], env=self.variables(selection))
+            self.run(["swift", "build", *options, *TRACE_OPTIONS, *goal], env=self.variables(selection))
 
     def run(self, command, **options):
         """Runs a command with its output in the log. A terminal shows one line of progress, and a log one per minute."""
@@ -275,6 +270,7 @@ class Build:
                     print(f"{before}building  {minutes(time.monotonic() - self.start)} ", *current_modules(), end=after, flush=True)
         finally:
             interrupt_build(child)
+            move_linker_trace(self.log, self.directory)
             print(before, end="", flush=True)
         if child.returncode != 0:
             sys.exit(self.read_errors())
