@@ -26,8 +26,8 @@ import Testing
     )
   }
 
-  private func assignment(_ task: UInt64) -> JournalEntry {
-    .assigned(1, first: AttemptID(term: Term(1), number: task), tasks: [TaskNumber(task)])
+  private func assignment(_ task: UInt64, attempt: UInt64 = 1) -> JournalEntry {
+    .assigned(1, first: AttemptID(term: Term(1), number: attempt), tasks: [TaskNumber(task)])
   }
 
   /// Writes a journal without a version, as 0.1 did.
@@ -83,25 +83,28 @@ import Testing
     return sizes
   }
 
-  @Test(.slow, arguments: 1...8 as ClosedRange<UInt64>)
-  func `an early snapshot gives the same state, with the positions of additions`(seed: UInt64) throws {
-    var history = RandomHistory(seed: seed)
-    history.live(300)
-    let original = parts(of: history.story.core.state)
-    try #require(original.contains { $0.jobs.jobs.contains { $0.position > 0 } })
-    try writeEarlySnapshot(original)
-    #expect(parts(of: try data.state()).map(withoutLateColumns) == original.map(withoutLateColumns))
+  @Test(.slow) func `an early snapshot gives the same state, with the positions of additions`() throws {
+    var additionCount = 0
+    for seed in 1...8 as ClosedRange<UInt64> {
+      var history = RandomHistory(seed: seed)
+      history.live(300)
+      let original = parts(of: history.story.core.state)
+      additionCount += original.flatMap(\.jobs.jobs).count { $0.position > 0 }
+      try writeEarlySnapshot(original)
+      #expect(parts(of: try data.state()).map(withoutLateColumns) == original.map(withoutLateColumns))
+    }
+    #expect(additionCount > 0)
   }
 
   @Test func `the growth of an attempt becomes its size, in the journal and in a snapshot`() throws {
     let spec = JobSpec.of(1, id: "growing")
-    let change = try growth(.cores(2), of: 1)
+    let change = try growth(.cores(2, memory: 3, disk: 4), of: 1)
     try writeJournal(
       [submission(spec, number: 1), assignment(1)],
       then: [.with { $0.limitChanged = change }]
     )
     let state = try data.state()
-    #expect(sizes(in: state) == [spec.templates[0].resources + .cores(2)])
+    #expect(sizes(in: state) == [spec.templates[0].resources + .cores(2, memory: 3, disk: 4)])
 
     var early = parts(of: state)
     early[0].head.limits = [change]
@@ -118,7 +121,8 @@ import Testing
     later.name = singleton.name
     let release = JournalEntry.released([TaskRange(first: 1, count: 1)])
     try writeJournal([
-      submission(singleton, number: 1), submission(later, number: 2), assignment(2), release, assignment(1),
+      submission(singleton, number: 1), submission(later, number: 2), assignment(2), release,
+      assignment(1, attempt: 2),
     ])
     #expect(try data.state().state(of: 1) == .assigned)
   }

@@ -46,8 +46,7 @@ extension EarlierRecords {
     case nil where try Reeve_V1_RemovedFromFact(serializedBytes: fact.unknownFields.data).hasSuspensionsSet:
       try expect(.early)
       return nil
-    case .limitChanged(var change) where change.change == nil:
-      return try size(Reeve_V1_RemovedFromLimitChange(takingFrom: &change), in: state)
+    case .limitChanged(let change): if let growth = try change.growth() { return try size(growth, in: state) }
     case .jobUnarchived(let record): return .jobUnarchived(try archivedJob([UInt8](record)))
     case .jobSubmitted: try translate(&fact.jobSubmitted.spec)
     case .scheduleChanged: try translate(&fact.scheduleChanged)
@@ -61,7 +60,6 @@ extension EarlierRecords {
   mutating func size(_ removed: Reeve_V1_RemovedFromLimitChange, in state: ClusterState) throws
     -> JournalEntry?
   {
-    guard removed.hasGrowth else { throw JournalError.unreleasedFormat("a limit has an unknown kind") }
     try expect(.early)
     let task = TaskNumber(removed.task)
     guard let attempt = state.active[task] else { return nil }
@@ -80,5 +78,17 @@ extension EarlierRecords {
       spec.isSingleton = false
       return .jobAmended(JobAmendment(job, to: spec, targets: state.jobs[job].externalTargets))
     }
+  }
+}
+
+extension Reeve_V1_LimitChange {
+  /// Decodes the change as a growth of the early format. `nil`: it is none.
+  ///
+  /// Today's `size` has the number of the growth, so only the field with its task reveals it.
+  func growth() throws -> Reeve_V1_RemovedFromLimitChange? {
+    guard try Reeve_V1_RemovedFromLimitChange(serializedBytes: unknownFields.data).task != 0 else {
+      return nil
+    }
+    return try Reeve_V1_RemovedFromLimitChange(serializedBytes: serializedBytes() as [UInt8])
   }
 }

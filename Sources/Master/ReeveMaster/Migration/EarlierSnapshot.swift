@@ -63,10 +63,8 @@ struct EarlierSnapshot {
   }
 
   private mutating func translate(_ head: inout Reeve_V1_SnapshotHead) throws {
-    for var change in head.limits where change.change == nil {
-      growths.append(try Reeve_V1_RemovedFromLimitChange(takingFrom: &change))
-    }
-    head.limits.removeAll { $0.change == nil }
+    growths = try head.limits.compactMap { try $0.growth() }
+    try head.limits.removeAll { try $0.growth() != nil }
   }
 
   /// The early format doesn't say whether a pool has ordered machines. Without that, a new leader could forget them.
