@@ -77,7 +77,7 @@ def test_a_node_with_an_older_process_keeps_its_tasks_and_gets_no_new_ones(store
     cluster.program = NEW.program
 
     def await_problem(node, process):
-        wait_for(f"the problem of {node}", lambda: f"its {process} has version {OLD.version}" in cluster.row(node).get("problem", ""))
+        wait_for(f"the problem of {node}", lambda: f"its {process} has version {OLD.version}" in (cluster.row(node).get("problem") or ""))
 
     def outlast_node_timeout():
         """A node that stops now is lost only after the older ones would be."""
