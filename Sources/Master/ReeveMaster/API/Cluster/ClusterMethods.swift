@@ -26,7 +26,7 @@ enum ClusterMethods {
     .unary(Method.UpdatePolicy.descriptor, .manageCluster) { try await updatePolicy($0, $1) },
     .unary(Method.ListMasters.descriptor, .view) { await listMasters($0, $1) },
     .unary(Method.PromoteMaster.descriptor, .manageCluster) { try await promoteMaster($0, $1) },
-    .unary(Method.ConfirmUpgrade.descriptor, .manageCluster) { request, _ in try confirmUpgrade(request) },
+    .unary(Method.ConfirmUpgrade.descriptor, .manageCluster) { try await confirmUpgrade($0, $1) },
   ]
 
   private static let defaultQueueLimit = 100
@@ -91,7 +91,8 @@ enum ClusterMethods {
   }
 
   /// The released API has this method, although an upgrade needs no confirmation.
-  private static func confirmUpgrade(_ request: Reeve_Api_V1_ConfirmUpgradeRequest) throws
+  private static func confirmUpgrade(_ request: Reeve_Api_V1_ConfirmUpgradeRequest, _ call: UserCall)
+    async throws
     -> Reeve_Api_V1_ConfirmUpgradeResponse
   {
     guard let version = ReleaseVersion(request.version) else {
@@ -110,7 +111,7 @@ enum ClusterMethods {
         hint: "upgrade the masters, which migrate the cluster by themselves"
       )
     }
-    return .with { $0.clusterVersion = version.seriesName }
+    return try await call.rememberResponse { .with { $0.clusterVersion = version.seriesName } }
   }
 
   private static func promoteMaster(_ request: Reeve_Api_V1_PromoteMasterRequest, _ call: UserCall)
