@@ -66,11 +66,10 @@ import Testing
     _ = try data.open().append([.retried(ends)], at: .none)
     var tasks = [TaskNumber]()
     var groups = 0
-    try data.open().replay { _, entries, _, _ in
-      for case .retried(let batch) in entries {
-        tasks += batch.map(\.task)
-        groups += 1
-      }
+    try data.open().replay { position, entries, _, _ in
+      guard position > 1 else { return }
+      for case .retried(let batch) in entries { tasks += batch.map(\.task) }
+      groups += 1
     }
     #expect(tasks == ends.map(\.task) && groups == 2)
   }
