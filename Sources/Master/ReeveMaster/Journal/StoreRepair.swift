@@ -165,13 +165,9 @@ package struct StoreRepair: Sendable {
 
   private func copyFiles() throws -> String {
     let staging = layout.data + "/repairing"
-    try? FileManager.default.removeItem(atPath: staging)
-    defer { try? FileManager.default.removeItem(atPath: staging) }
+    let target = layout.replaced(cluster, by: "repaired") + "/master"
     do {
-      try FileManager.default.copyItem(
-        atPath: URL(filePath: lease.directory).resolvingSymlinksInPath().path,
-        toPath: staging
-      )
+      try DirectoryCopy.make(of: lease.directory, in: staging) { try moveDurably(staging, to: target) }
     } catch {
       throw Refusal(
         .unavailable,
@@ -179,9 +175,6 @@ package struct StoreRepair: Sendable {
         hint: "check the free space and the permissions of \(layout.data.quoted)"
       )
     }
-    try syncFiles(in: staging)
-    let target = layout.replaced(cluster, by: "repaired") + "/master"
-    try moveDurably(staging, to: target)
     return target
   }
 

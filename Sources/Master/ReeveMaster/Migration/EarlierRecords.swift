@@ -62,7 +62,8 @@ struct EarlierRecords: Sendable {
   /// change, `--resume` runs the steps that read the file again.
   mutating func translate(_ spec: inout Reeve_V1_JobSpec) throws {
     for i in spec.localFiles.indices {
-      let removed = try Reeve_V1_RemovedFromLocalFile(takingFrom: &spec.localFiles[i])
+      let removed = try Reeve_V1_RemovedFromLocalFile(serializedBytes: spec.localFiles[i].unknownFields.data)
+      spec.localFiles[i].unknownFields = removed.unknownFields
       if removed.parameter { try expect(.early) }
     }
   }
@@ -99,14 +100,6 @@ struct AdditionPositions {
       parts[i].job.position = position
       taskCounts[spec.user, default: [:]][spec.id] = position + parts[i].states.count
     }
-  }
-}
-
-extension Message {
-  /// Takes its own fields out of the unknown ones of a stored message.
-  init(takingFrom stored: inout some Message) throws {
-    try self.init(serializedBytes: stored.unknownFields.data)
-    stored.unknownFields = unknownFields
   }
 }
 

@@ -17,9 +17,6 @@ struct StoreMigration {
   private let layout: StoreLayout
   private let directory: String
 
-  /// These describe running processes.
-  private static let uncopiedNames: Set = ["lock", "lease", "standbys"]
-
   /// - Parameters:
   ///   - lease: The lease on the master's directory.
   ///   - layout: The data directory that contains it.
@@ -50,25 +47,18 @@ struct StoreMigration {
   }
 
   private func saveBackup(of cluster: ClusterID) throws {
-    let files = FileManager.default
     let target = layout.upgradeBackup + directory.dropFirst(layout.data.count)
     let staging = "\(layout.upgradeBackup)/copying-\(URL(filePath: directory).lastPathComponent)"
-    try? files.removeItem(atPath: staging)
-    defer { try? files.removeItem(atPath: staging) }
     do {
-      try files.createDirectory(
-        atPath: staging,
-        withIntermediateDirectories: true,
-        attributes: [.posixPermissions: 0o700]
-      )
-      for name in try files.contentsOfDirectory(atPath: directory) where !Self.uncopiedNames.contains(name) {
-        // A link, for example to an archive on another disk, would name the migrated files.
-        let source = URL(filePath: "\(directory)/\(name)").resolvingSymlinksInPath().path
-        try files.copyItem(atPath: source, toPath: "\(staging)/\(name)")
+      try DirectoryCopy.make(of: directory, in: staging) {
+        let token = try Token.read(layout.token).text
+        try writeWhole(token + "\n", to: StoreLayout(layout.upgradeBackup).token, isShared: true)
+        // The operator may have gone back after an earlier upgrade.
+        if FileManager.default.fileExists(atPath: target) {
+          try moveDurably(target, to: layout.replaced(cluster, by: "upgraded"))
+        }
+        try moveDurably(staging, to: target)
       }
-      try syncFiles(in: staging)
-      let token = try Token.read(layout.token).text
-      try writeWhole(token + "\n", to: StoreLayout(layout.upgradeBackup).token, isShared: true)
     } catch {
       throw Refusal(
         .unavailable,
@@ -77,11 +67,6 @@ struct StoreMigration {
         hint: "check the free space and the permissions of \(layout.data.quoted)"
       )
     }
-    // The operator may have gone back after an earlier upgrade.
-    if files.fileExists(atPath: target) {
-      try moveDurably(target, to: layout.replaced(cluster, by: "upgraded"))
-    }
-    try moveDurably(staging, to: target)
     // The path of the backup may be new.
     try syncFiles(in: layout.upgradeBackup)
   }
