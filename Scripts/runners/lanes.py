@@ -78,7 +78,7 @@ def shell_lane(name, script, needs=()):
     return Lane(name, ["bash", "-c", script], list(needs))
 
 
-def can_start(lane, running):
+def can_start(lane, running, tracks_max):
     """Whether a lane may start beside the running ones. Ask for the waiting lanes in their order."""
     others = [other for other in running if (other.stage is None) == (lane.stage is None)]
-    return all(other.stage == lane.stage and other.track != lane.track for other in others)
+    return len(others) < tracks_max and all(other.stage == lane.stage and other.track != lane.track for other in others)

@@ -91,7 +91,7 @@ class Process:
         return results
 
 
-def run_lanes(lanes, passed, times):
+def run_lanes(lanes, passed, times, tracks_max):
     """Starts each lane as soon as it may. Returns the results by suite, including those of the lanes that passed earlier."""
     waiting, running, results = [], {}, collections.defaultdict(list)
     for lane in lanes:
@@ -106,7 +106,7 @@ def run_lanes(lanes, passed, times):
     with Ticker(describe_progress):
         while waiting or running:
             for lane in list(waiting):
-                if can_start(lane, [process.lane for process in running.values()]):
+                if can_start(lane, [process.lane for process in running.values()], tracks_max):
                     waiting.remove(lane)
                     process = Process(lane)
                     running[process.child.pid] = process
@@ -162,7 +162,7 @@ def run_once(options, lanes, passed, times):
         directory.mkdir(exist_ok=True)
     print(f"Running {' '.join(dict.fromkeys(lane.suite for lane in lanes))}. The logs and CPU times are in {LOGS}.")
     results = []
-    for suite, ended in run_lanes(lanes, passed, times).items():
+    for suite, ended in run_lanes(lanes, passed, times, suites.count_tracks(options.optimised)).items():
         results += ended
         if options.mode in suites.THOROUGH_MODES and all(result.outcome == "skipped" for result in ended):
             results.append(Result("suite", suite, "failed", f"it can't run: {ended[0].reason}"))
