@@ -11,11 +11,14 @@ let strict: [SwiftSetting] = [
   .enableUpcomingFeature("InferIsolatedConformances"),
 ]
 
-// Tests are not optimized, because optimizing them takes longer than running them.
+// Release builds don't optimize the tests, because optimizing them takes longer than running them.
 // SwiftPM indexes them to find their cases, which needs no index of Foundation.
 // A failed expectation knows its line without debug information.
 let tests: [SwiftSetting] =
-  strict + [.unsafeFlags(["-Onone", "-index-ignore-system-modules", "-Xfrontend", "-gnone"])]
+  strict + [
+    .unsafeFlags(["-Onone", "-index-ignore-system-modules"]),
+    .unsafeFlags(["-Xfrontend", "-gnone"], .when(configuration: .release)),
+  ]
 
 // Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
 let hasArchives = ["x86_64", "aarch64"].contains { architecture in
@@ -174,7 +177,9 @@ let package = Package(
       dependencies: [
         "ReeveModel", log, metrics, deque, orderedCollections,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+        .product(name: "NIOHPACK", package: "swift-nio-http2"),
         .product(name: "NIOTLS", package: "swift-nio"),
+        .product(name: "CoreMetrics", package: "swift-metrics"),
       ] + grpc + protobuf + nio + tls,
       swiftSettings: strict
     ),
@@ -214,8 +219,9 @@ let package = Package(
         metrics,
         "ReeveAPI", "CZlib", swiftProtobuf,
         .product(name: "AsyncAlgorithms", package: "swift-async-algorithms"),
-        .product(name: "HummingbirdTLS", package: "hummingbird"), nioSSL,
-        crypto,
+        .product(name: "HummingbirdTLS", package: "hummingbird"),
+        .product(name: "HummingbirdCore", package: "hummingbird"),
+        nioSSL, crypto,
       ] + nio + web,
       swiftSettings: strict
     ),
@@ -246,6 +252,8 @@ let package = Package(
       ] + grpc + nio,
       swiftSettings: strict
     ),
+
+    // The programs in C. They need the Debian packages libmbedtls-dev, libpmix-dev and libjansson-dev.
     .executableTarget(name: "ReeveSpawn", cSettings: hardened, linkerSettings: staticProgramInC),
     .executableTarget(
       name: "ReeveStep",
@@ -374,7 +382,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveCoreTests",
-      dependencies: ["ReeveModel", "ReeveCore", "ReeveSimulation", "ReeveTestSupport"],
+      dependencies: ["ReeveModel", "ReeveCore", "ReeveSimulation", "ReeveTestSupport", heap],
       swiftSettings: tests
     ),
     .testTarget(
@@ -425,7 +433,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveReplication", "ReeveRuntime", "ReeveMaster", "ReeveTestSupport",
         "ReeveAPI", "ReeveJobFile", "ReeveGateway", "ReeveWire",
-      ] + protobuf,
+      ] + protobuf + [log],
       swiftSettings: tests
     ),
     .testTarget(
@@ -505,4 +513,12 @@ if let names = Context.environment["REEVE_BUILD_SELECTION"]?.split(separator: " 
   package.targets.append(
     .target(name: "SelectedPrograms", dependencies: dependencies, path: "Sources/System/SelectedPrograms")
   )
+} else {
+  // `swift test` runs the unit tests. The others need tools and a clean-up that `Scripts/test` provides.
+  package.targets.removeAll { $0.isTest && $0.path?.hasPrefix("Tests/Unit/") != true }
+  let support = package.targets.first { $0.name == "ReeveTestSupport" }
+  support?.swiftSettings?.append(.define("RUNS_TESTS_SERIALLY"))
+  // `swift run reeve` builds only one product, but `reeve` starts these programs from its directory.
+  let helpers = ["ReeveSpawn", "ReeveDriver", "ReeveStep", "ReevePMIx", "ReeveRelay", "ReeveLab"]
+  package.targets.first { $0.name == "ReeveProgram" }?.dependencies += helpers.map { .target(name: $0) }
 }

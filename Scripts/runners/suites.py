@@ -1,5 +1,6 @@
 """The lanes of each suite and tier, and their order."""
 
+import math
 import os
 
 from build import programs_directory
@@ -110,8 +111,13 @@ class Plan:
         return lane if os.environ.get("REEVE_UPGRADE_FROM") else lane.wrapped(*after("Tests/Integration/upgrade/build-released"))
 
     def simulator(self):
-        """The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave."""
-        lanes = [self.swift(name, width=1).wrapped(*WHEN_IDLE) for name in ("simulator", "simulator-cases")]
+        """The simulator only computes, and belongs to no stage.
+
+        The long search of an optimised run gets the CPU time that the other tests leave. A short one has the normal
+        priority, because it would never end on a machine with other work.
+        """
+        priority = WHEN_IDLE if self.is_optimised else []
+        lanes = [self.swift(name, width=1).wrapped(*priority) for name in ("simulator", "simulator-cases")]
         for track, lane in enumerate(lanes):
             lane.track = track
         return lanes
@@ -202,6 +208,15 @@ class Plan:
         return [lane for lane in lanes if lane.suite in suites and not (self.mode == "default" and lane.name in CI_LANES)]
 
 
+def count_tracks(is_optimised: bool) -> float:
+    """Returns how many tracks may run at once.
+
+    A track with unoptimised programs fills a CPU. More tracks than CPUs would end no sooner, and each of their processes
+    would wait so long for a CPU that leases and deadlines expire.
+    """
+    return math.inf if is_optimised else len(os.sched_getaffinity(0))
+
+
 def after(script):
     """Returns the prefix for a lane that first runs a script."""
     return ["sh", "-c", f'{script} && exec "$@"', "sh"]
@@ -212,7 +227,7 @@ def set_sizes(mode, is_optimised):
     is_short = mode in ("quick", "default")
     sizes = {
         "REEVE_OPTIMISED": is_optimised and "1",
-        "REEVE_SKIP_SLOW_TESTS": is_short and "1",
+        "REEVE_SLOW_TESTS": not is_short and "1",
         "REEVE_PAGES": is_short and "README.md",
         "REEVE_LONG_TESTS": mode in THOROUGH_MODES and "1",
         "REEVE_WORKFLOWS_COUNT": mode in THOROUGH_MODES and "1000",

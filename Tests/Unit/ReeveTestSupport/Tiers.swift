@@ -18,14 +18,16 @@ private func isSet(_ variable: String) -> Bool { ProcessInfo.processInfo.environ
 package let isLongRun = isOptimised && isSet("REEVE_LONG_TESTS")
 
 extension Trait where Self == ConditionTrait {
-  /// The test computes for seconds without optimisation. `Scripts/test` and `--quick` leave it to `--ci`.
-  package static var slow: Self { .disabled(if: isSet("REEVE_SKIP_SLOW_TESTS"), "left to --ci") }
+  /// The test computes for seconds without optimisation. The short tiers and `swift test` skip it.
+  package static var slow: Self {
+    .enabled(if: isSet("REEVE_SLOW_TESTS"), "left to Scripts/test --ci, or REEVE_SLOW_TESTS=1")
+  }
 
   /// The test searches through many cases, or limits the CPU time.
-  package static var optimised: Self { .enabled(if: isOptimised, "left to --optimised") }
+  package static var optimised: Self { .enabled(if: isOptimised, "left to Scripts/test --optimised") }
 
   /// The test loads a cluster, or simulates a large one.
   package static var long: Self {
-    .enabled(if: isLongRun, "a load test. Run its suite with --optimised --suite")
+    .enabled(if: isLongRun, "a load test. Run its suite with Scripts/test --optimised --suite")
   }
 }

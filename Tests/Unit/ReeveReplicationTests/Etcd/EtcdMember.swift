@@ -2,6 +2,7 @@ import Foundation
 import Glibc
 import ReeveEtcd
 import ReeveFaults
+import Testing
 
 /// An etcd cluster with one member and its own directory. Both end with the value.
 final class EtcdMember {
@@ -11,7 +12,12 @@ final class EtcdMember {
   private let scheme: String
 
   /// Starts the member. If it `isSecured`, clients need TLS and a certificate.
+  ///
+  /// Skips the test on a machine without etcd.
   init(isSecured: Bool = false) throws {
+    for program in ["etcd"] + (isSecured ? ["etcdctl", "openssl"] : []) {
+      if access("/usr/bin/\(program)", X_OK) != 0 { try Test.cancel("\(program) isn't installed") }
+    }
     let ports = Loopback.freePorts(2)
     port = ports[0]
     scheme = isSecured ? "https" : "http"
