@@ -4,6 +4,7 @@ import collections
 import contextlib
 import ctypes
 import functools
+import hashlib
 import json
 import os
 import random
@@ -63,6 +64,12 @@ def checked_output(ended):
 
 def output_of(*command, **options):
     return checked_output(run(*command, **options))
+
+
+def checksums(directory):
+    """Describes the stored data in a directory. Leaves out empty files, and those with which processes exclude each other."""
+    files = [path for path in directory.rglob("*") if path.is_file() and not path.name.endswith(("lease", "lock", "-shm"))]
+    return {path.relative_to(directory): hashlib.sha256(content).hexdigest() for path in files if (content := path.read_bytes())}
 
 
 def start_daemon(*command, log=None, **options):

@@ -145,11 +145,10 @@ class CompatibilityTests(unittest.TestCase):
     def test_a_breaking_change_fails_and_cannot_be_released(self):
         record = self.root / "released.txt"
         record.touch()
-        command = [sys.executable, compatibility.__file__, "--release", self.root, record]
-        subprocess.run(command, check=True)
+        self.assertEqual(self.release().returncode, 0)
         self.assertEqual(compatibility.read(record), self.released)
         self.describe("int32 count = 2;", "")
-        result = subprocess.run(command, capture_output=True, text=True)
+        result = self.release()
         self.assertEqual(result.returncode, 1)
         self.assertIn("field Order 2 was removed", result.stderr)
         self.assertEqual(compatibility.read(record), self.released)

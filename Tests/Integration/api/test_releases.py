@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from recording import Recording, Roles, declared_kinds, kinds_in, stored_messages
 from reflected import Client
-from support import PATIENCE_SECONDS, output_of, wait_for
+from support import PATIENCE_SECONDS, checksums, output_of, wait_for
 
 pytestmark = pytest.mark.api
 RELEASES = Path(__file__).with_name("releases")
@@ -28,12 +28,6 @@ def unpacked(recording):
     cluster = Roles()
     cluster.output("tar", "--no-same-owner", "-xf", RELEASES / f"{recording}.tar.xz")
     return cluster
-
-
-def contents(directory):
-    """Leaves out the files with which processes exclude each other."""
-    files = [path for path in directory.rglob("*") if path.is_file() and not path.name.endswith(("lock", "-shm"))]
-    return {path.relative_to(directory): content for path in files if (content := path.read_bytes())}
 
 
 def known_part(answer, recorded):
@@ -82,9 +76,9 @@ def test_a_recorded_cluster_gives_the_same_answers_and_continues(recording, sour
     if source == "backup":
         shutil.rmtree(cluster.data / "master")
         cluster.reeve("store", "restore", "backup")
-    stored = contents(cluster.data / "master")
+    stored = checksums(cluster.data / "master")
     cluster.reeve("store", "check")
-    assert contents(cluster.data / "master") == stored
+    assert checksums(cluster.data / "master") == stored
 
     # The second start must find nothing to migrate.
     for _ in range(2):
@@ -94,7 +88,7 @@ def test_a_recorded_cluster_gives_the_same_answers_and_continues(recording, sour
         check_answers(cluster)
     is_migrated = source != "backup" and recording != current_version()
     assert cluster.log("master").count("cluster migrated") == is_migrated
-    assert contents(cluster.data / f"before-{current_version()}/master") == (stored if is_migrated else {})
+    assert checksums(cluster.data / f"before-{current_version()}/master") == (stored if is_migrated else {})
 
     if source == "snapshot":
         daemons = [cluster.start_agent("n1"), cluster.start_rack()]
@@ -110,11 +104,11 @@ def test_a_recorded_cluster_gives_the_same_answers_and_continues(recording, sour
 
 
 def check_rejection(cluster, commands, message):
-    before = contents(cluster.data / "master")
+    before = checksums(cluster.data / "master")
     for command in commands:
         ended = cluster.try_reeve(*command.split())
         assert ended.returncode > 0 and message in ended.stderr and "hint:" in ended.stderr, ended
-        assert contents(cluster.data / "master") == before
+        assert checksums(cluster.data / "master") == before
     assert not list(cluster.data.glob("before-*")) and not list(cluster.data.glob(f"master/version-{current_version()}"))
 
 

@@ -2,7 +2,6 @@
 
 import contextlib
 import functools
-import hashlib
 import json
 import os
 import shutil
@@ -29,12 +28,6 @@ class Build:
 
 # `build-released` makes the link.
 OLD, NEW = Build(REPOSITORY / os.environ.get("REEVE_UPGRADE_FROM", BUILD / "upgrade/released")), Build(PROGRAMS)
-
-
-def checksums(directory):
-    """Leaves out the files with which processes exclude each other."""
-    files = [path for path in directory.rglob("*") if path.is_file() and path.name not in ["lease", "lock", "jobs.db-shm"]]
-    return {str(path): hashlib.sha256(content).hexdigest() for path in files if (content := path.read_bytes())}
 
 
 class MixedCluster(support.Cluster):

@@ -5,8 +5,8 @@ import shutil
 import signal
 
 import pytest
-from mixed import NEW, OLD, MixedCluster, checksums
-from support import PATIENCE_SECONDS, checked_output, output_of, wait_for
+from mixed import NEW, OLD, MixedCluster
+from support import PATIENCE_SECONDS, checked_output, checksums, output_of, wait_for
 
 pytestmark = [pytest.mark.upgrade, pytest.mark.needs("etcd", "etcdctl"), pytest.mark.own_process]
 each_store = pytest.mark.parametrize("store", ["etcd", "files"])
