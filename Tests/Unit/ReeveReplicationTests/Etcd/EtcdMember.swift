@@ -15,9 +15,7 @@ final class EtcdMember {
   ///
   /// Skips the test on a machine without etcd.
   init(isSecured: Bool = false) throws {
-    for program in ["etcd"] + (isSecured ? ["etcdctl", "openssl"] : []) {
-      if access("/usr/bin/\(program)", X_OK) != 0 { try Test.cancel("\(program) isn't installed") }
-    }
+    try skipTest(without: ["etcd"] + (isSecured ? ["etcdctl", "openssl"] : []))
     let ports = Loopback.freePorts(2)
     port = ports[0]
     scheme = isSecured ? "https" : "http"
@@ -91,4 +89,9 @@ final class EtcdMember {
     process.waitUntilExit()
     guard process.terminationStatus == 0 else { throw Failed(command: [program] + arguments) }
   }
+}
+
+private func skipTest(without programs: [String]) throws {
+  guard let missing = programs.first(where: { access("/usr/bin/\($0)", X_OK) != 0 }) else { return }
+  try Test.cancel("\(missing) isn't installed")
 }
