@@ -107,6 +107,8 @@ def check_privacy(system):
         with contextlib.suppress(psutil.Error):
             assert system.secret not in " ".join(process.cmdline())
             if process.environ().get("MARK") == os.environ["MARK"]:
+                # This part of Ray contacts the metadata services of clouds, even if its statistics are turned off.
+                assert "UsageStatsHead" not in " ".join(process.cmdline())
                 for address in (each.laddr for each in process.net_connections() if each.status == "LISTEN"):
                     assert ipaddress.ip_address(address.ip.removeprefix("::ffff:")).is_loopback, process.cmdline()
                     ports.setdefault(process.name(), []).append(address.port)

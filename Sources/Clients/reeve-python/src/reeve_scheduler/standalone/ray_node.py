@@ -24,6 +24,9 @@ _LOG_CHARACTERS_MAX = 2_000
 
 
 class _Node(Node):  # type: ignore[misc]
+    def start_api_server(self, **_: object) -> None:
+        """Starts nothing. Without a dashboard, this process only asks the metadata services of clouds for Ray's statistics."""
+
     def start_ray_processes(self) -> None:
         # A raylet waits only 15 seconds for the ports of its agents, and then aborts. -1 stands for an unused service.
         for name in _DASHBOARD_PORTS:
