@@ -64,6 +64,8 @@ package struct RunSession: Sendable {
   /// `nil`: the task has no terminal.
   private let terminal: RemoteCommand?
   private let submittedID = LatestValue<JobID>()
+  /// Ends the wait of a forwarded signal for the answer to the submission.
+  private let submissionEnd = Promise<Void>()
   private let events = Outbox<Event>()
   /// Whether the node has discarded output before it was read.
   private let isCut = LatestValue<Bool>()
@@ -112,6 +114,7 @@ package struct RunSession: Sendable {
         case .submitted(let submitted, let output):
           id = submitted
           submittedID.value = submitted
+          submissionEnd.fulfill(())
           start {
             try await job.reportStart(of: submitted)
             let attachment = terminal.map { attach($0, to: submitted) }
@@ -167,6 +170,14 @@ package struct RunSession: Sendable {
   }
 
   private func handleSignal(_ number: Int32) async {
+    // The command may run, and cause this signal, before the answer to its submission has arrived.
+    if job.forwardedSignals.contains(number) {
+      Task {
+        try await Task.sleep(for: Self.submissionTimeout)
+        submissionEnd.fulfill(())
+      }
+      await submissionEnd.value
+    }
     if let id = submittedID.value, await job.forward(number, to: id) { return }
     events.post(.interrupted(.signal(number)))
   }
