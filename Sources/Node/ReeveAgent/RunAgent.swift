@@ -231,7 +231,7 @@ extension AgentOptions {
       services: [
         files, node.exec, NodeDataSetsService(shares: node.data.shared.shares, accounts: node.accounts),
       ]
-        + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
+        + (node.live.secondCopies.map { [CheckpointService(secondCopies: $0)] } ?? []),
       check: PeerCheck(agentVariables: log),
       acceptor: node.acceptor
     )

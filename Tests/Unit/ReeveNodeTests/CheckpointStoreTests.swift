@@ -20,6 +20,7 @@ import Testing
       try store.keep(Checkpoint(attempt: AttemptID(attempt), serial: serial), of: task) {
         path throws(DataError) in
         try CheckpointArchive().pack(state, into: path)
+        return true
       }
     }
 

@@ -26,12 +26,12 @@ struct CheckpointBucket: CheckpointStore {
   func keep(
     _ checkpoint: Checkpoint,
     of task: String,
-    _ fill: (String) throws(DataError) -> Void
+    _ fill: (String) throws(DataError) -> Bool
   ) throws(DataError) {
     let object = try prefix(of: task).appending(checkpoint.fileName)
     let path = try scratchFile()
     defer { unlink(path) }
-    try fill(path)
+    guard try fill(path) else { return }
     try Self.wait { try await s3.upload(file: path, to: object) }
     do {
       try delete(list(task).filter { $0 <= checkpoint }.dropFirst(Checkpoint.keptPerTask), of: task)

@@ -99,10 +99,19 @@ final class CheckpointCopies: Sendable {
 
   // MARK: Copies on other nodes
 
+  /// Why no node has taken a copy.
+  struct Failure: Sendable {
+    var reason: String
+    /// Whether the cluster has no other node that could take it.
+    var isOnlyNode = false
+  }
+
   /// Asks another node to take a copy, preferably one in another rack.
-  /// - Returns: The reason why no node has taken it. `nil`: one has.
-  func send(_ checkpoint: Checkpoint, of task: TaskNumber) async -> String? {
-    guard let ownAddress = membership.address.value else { return "the agent has just started" }
+  /// - Returns: `nil` if a node has taken it.
+  func send(_ checkpoint: Checkpoint, of task: TaskNumber) async -> Failure? {
+    guard let ownAddress = membership.address.value else {
+      return Failure(reason: "the agent has just started")
+    }
     var request = Reeve_V1_CopyCheckpointRequest()
     request.checkpoint = Reeve_V1_Checkpoint(checkpoint, of: task)
     request.address = ownAddress.description
@@ -113,14 +122,16 @@ final class CheckpointCopies: Sendable {
       options.timeout = FetchTimeouts.time(for: try store.reader(of: checkpoint, task: "\(task)").size)
       let nodeRequest = request
       let limits = options
-      for holder in try await receivers(for: task).filter({ !$0.address.isEmpty }).prefix(Self.receiversMax) {
+      let candidates = try await receivers(for: task)
+      guard !candidates.isEmpty else { return Failure(reason: problem, isOnlyNode: true) }
+      for holder in candidates.filter({ !$0.address.isEmpty }).prefix(Self.receiversMax) {
         do {
           _ = try await call(holder.address) { try await $0.copy(nodeRequest, options: limits) }
           return nil
         } catch { problem = "node \(holder.node.quoted) didn't accept it: \(Self.words(error))" }
       }
     } catch { problem = Self.words(error) }
-    return problem
+    return Failure(reason: problem)
   }
 
   /// Asks other nodes to delete the checkpoints of an attempt and of all earlier ones.
@@ -282,6 +293,7 @@ final class CheckpointCopies: Sendable {
       guard rename(part, path) == 0 else {
         throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
       }
+      return true
     }
   }
 

@@ -6,7 +6,8 @@ import ReeveWire
 
 /// Serves the checkpoints on this node to other agents, and takes copies of theirs.
 struct CheckpointService: Reeve_V1_NodeCheckpoints.SimpleServiceProtocol {
-  let copies: CheckpointCopies
+  let secondCopies: SecondCopies
+  private var copies: CheckpointCopies { secondCopies.nodes }
 
   @concurrent func list(
     request: Reeve_V1_ListCheckpointsRequest,
@@ -29,7 +30,9 @@ struct CheckpointService: Reeve_V1_NodeCheckpoints.SimpleServiceProtocol {
       var chunk = Reeve_V1_DataChunk()
       chunk.savedMicros = reader.modified.microseconds
       var offset: Int64 = 0
-      try await reader.send(as: "checkpoint \(checkpoint)", in: chunk, to: response, from: &offset)
+      try await reader.send(as: "checkpoint \(checkpoint)", in: chunk, to: response, from: &offset) {
+        secondCopies.noteProgress(of: checkpoint)
+      }
     } catch { throw RPCError(error) }
   }
 

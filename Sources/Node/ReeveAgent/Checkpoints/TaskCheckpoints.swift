@@ -16,8 +16,8 @@ final class TaskCheckpoints: Sendable {
     let task: TaskNumber
     /// The name or number of the task, under which the store keeps its checkpoints.
     let key: String
-    /// The state of the directory when it was last saved or restored.
-    var stamp: DirectoryStamp?
+    /// The checksum of the last checkpoint that the attempt has saved.
+    var checksum: DataChecksum?
     var status = CheckpointStatus()
     /// The reason why the last save failed. `nil`: it didn't.
     var saveFailure: DataError?
@@ -27,20 +27,12 @@ final class TaskCheckpoints: Sendable {
     var hasSucceeded = false
     /// The search for checkpoints on other nodes.
     var search: Task<Void, Never>?
-    /// The last checkpoint, if no other node has a copy yet.
-    var uncopied: Checkpoint?
-    /// The transfer of a copy to another node.
-    var copying: Task<Void, Never>?
-    /// The reason why there is no second copy. Empty: there is one, or none is needed.
-    var missingCopyReason = ""
-    /// The remaining tries to copy the last checkpoint after the end. `nil`: the master hasn't acknowledged
-    /// the result yet.
-    var triesLeft: Int?
   }
 
   private let store: any CheckpointStore
   /// The copies on other nodes. `nil`: all nodes share one store.
-  private let remoteCopies: CheckpointCopies?
+  private let secondCopies: SecondCopies?
+  private var remoteCopies: CheckpointCopies? { secondCopies?.nodes }
   /// The directory for copies of directories that tasks keep changing.
   private let stopped: String
   private let rows: Mutex<[AttemptID: CheckpointedAttempt]>
@@ -61,14 +53,14 @@ final class TaskCheckpoints: Sendable {
   ///   - log: The agent's log.
   init(
     _ store: any CheckpointStore,
-    copiedTo others: CheckpointCopies?,
+    copiedTo others: SecondCopies?,
     directory: String,
     running: [AttemptID: AttemptMetadata],
     signal: @escaping @Sendable (AttemptID, Int32) -> Void,
     log: Logger
   ) {
     self.store = store
-    self.remoteCopies = others
+    secondCopies = others
     self.signal = signal
     self.log = log
     let copies = Self.copies(in: directory)
@@ -143,18 +135,11 @@ final class TaskCheckpoints: Sendable {
   func forget(_ attempts: [AttemptID]) {
     let removedRows = rows.withLock { rows in
       rows.isEmpty
-        ? []
-        : attempts.compactMap { attempt -> (AttemptID, CheckpointedAttempt)? in
-          // The last checkpoint may not have a second copy yet.
-          if let row = rows[attempt], !row.hasSucceeded, row.uncopied != nil, remoteCopies != nil {
-            rows[attempt]?.triesLeft = Self.lateTries
-            return nil
-          }
-          return rows.removeValue(forKey: attempt).map { (attempt, $0) }
-        }
+        ? [] : attempts.compactMap { attempt in rows.removeValue(forKey: attempt).map { (attempt, $0) } }
     }
-    for (attempt, row) in removedRows where row.hasSucceeded { drop(row, upTo: attempt) }
-    if remoteCopies != nil { for attempt in attempts { copy(attempt) } }
+    for (attempt, row) in removedRows {
+      if row.hasSucceeded { drop(row, upTo: attempt) } else { secondCopies?.noteEnd(of: attempt) }
+    }
   }
 
   /// Tells the attempts that a full disk has cost them these directories of the store. They save again when that is due.
@@ -162,7 +147,7 @@ final class TaskCheckpoints: Sendable {
     let names = Set(directories.map { URL(filePath: $0).lastPathComponent })
     rows.withLock { rows in
       for (attempt, row) in rows where names.contains(Checkpoint.directoryName(of: row.key)) {
-        rows[attempt]?.stamp = nil
+        rows[attempt]?.checksum = nil
         rows[attempt]?.status = CheckpointStatus(
           resumedFrom: row.status.resumedFrom,
           problem: "the last checkpoint was removed from a full disk"
@@ -172,20 +157,12 @@ final class TaskCheckpoints: Sendable {
   }
 
   /// The tasks whose last checkpoint is on its way to another node.
-  var tasksBeingCopied: Set<TaskNumber> {
-    rows.withLock { Set($0.values.filter { $0.copying != nil }.map(\.task)) }
-  }
-
-  private static let lateTries = 10
-  private static let latePause = Duration.seconds(30)
+  var tasksBeingCopied: Set<TaskNumber> { secondCopies?.tasksInTransfer ?? [] }
 
   subscript(attempt: AttemptID) -> CheckpointStatus? {
-    rows.withLock { rows in
-      guard let row = rows[attempt] else { return nil }
-      var status = row.status
-      if status.problem.isEmpty { status.problem = row.missingCopyReason }
-      return status
-    }
+    guard var status = rows.withLock({ $0[attempt]?.status }) else { return nil }
+    if status.problem.isEmpty { status.problem = secondCopies?.problem(of: attempt) ?? "" }
+    return status
   }
 
   func saveFailure(of attempt: AttemptID) -> DataError? { rows.withLock { $0[attempt]?.saveFailure } }
@@ -209,11 +186,7 @@ final class TaskCheckpoints: Sendable {
           savedAt = Self.modified(path)
           try archive.unpack(path, into: directory)
         }
-        let stamp = DirectoryStamp(of: directory)
-        rows.withLock { rows in
-          rows[attempt]?.stamp = stamp
-          rows[attempt]?.status.resumedFrom = savedAt
-        }
+        rows.withLock { $0[attempt]?.status.resumedFrom = savedAt }
         return
       } catch {
         guard error.kind == .damaged else { throw error }
@@ -229,69 +202,44 @@ final class TaskCheckpoints: Sendable {
     return modificationDate.map { WallTime($0) }
   }
 
-  /// Saves the directory if it has changed.
+  /// Packs the directory, and keeps the archive unless it equals the attempt's last one.
+  ///
+  /// Sizes and times can't show that nothing has changed: a write to a mapped file leaves them as they are.
   /// - Returns: The reason why that failed. Empty: it succeeded.
   @discardableResult func save(_ attempt: AttemptID, directory: String, with archive: CheckpointArchive)
     -> String
   {
     guard let row = rows.withLock({ $0[attempt] }) else { return "" }
-    // This also copies an earlier checkpoint that no node has taken yet.
-    defer { copy(attempt) }
     var stamp = DirectoryStamp(of: directory)
-    guard stamp != row.stamp, stamp.entries > 0 else { return "" }
     do throws(DataError) {
-      let previousSerial = try store.list(row.key).first { $0.attempt == attempt }?.serial ?? 0
+      let earlier = try store.list(row.key)
+      // Each task begins with an empty directory.
+      guard stamp.entries > 0 || !earlier.isEmpty else { return "" }
+      let previousSerial = earlier.first { $0.attempt == attempt }?.serial ?? 0
       let checkpoint = Checkpoint(attempt: attempt, serial: previousSerial + 1)
+      var checksum: DataChecksum?
       try store.keep(checkpoint, of: row.key) { path throws(DataError) in
         stamp = try pack(directory, stamp, of: attempt, into: path, with: archive)
+        checksum = try CheckpointArchive.checksum(of: path)
+        return checksum != row.checksum
       }
       rows.withLock { rows in
-        rows[attempt]?.stamp = stamp
-        rows[attempt]?.status.saved = WallTime(Date())
-        rows[attempt]?.status.bytes = stamp.bytes
+        rows[attempt]?.checksum = checksum
         rows[attempt]?.status.problem = ""
         rows[attempt]?.saveFailure = nil
-        rows[attempt]?.uncopied = checkpoint
       }
+      guard checksum != row.checksum else { return "" }
+      rows.withLock { rows in
+        rows[attempt]?.status.saved = WallTime(Date())
+        rows[attempt]?.status.bytes = stamp.bytes
+      }
+      secondCopies?.add(checkpoint, of: row.task)
       return ""
     } catch {
       let problem = "the last checkpoint couldn't be saved: \(error)"
       recordProblem(attempt, problem)
       rows.withLock { $0[attempt]?.saveFailure = error }
       return problem
-    }
-  }
-
-  /// Asks another node to copy the last checkpoint, while the task continues.
-  private func copy(_ attempt: AttemptID) {
-    guard let remoteCopies else { return }
-    rows.withLock { rows in
-      guard let row = rows[attempt], row.copying == nil, let last = row.uncopied else { return }
-      rows[attempt]?.copying = Task(name: "checkpoint copy") {
-        self.handleCopyEnd(last, of: attempt, problem: await remoteCopies.send(last, of: row.task))
-      }
-    }
-  }
-
-  /// Handles the end of a transfer. `problem` says why no node has taken the copy.
-  private func handleCopyEnd(_ checkpoint: Checkpoint, of attempt: AttemptID, problem: String?) {
-    let retryDelay = rows.withLock { rows -> Duration? in
-      guard var row = rows[attempt] else { return nil }
-      row.copying = nil
-      row.missingCopyReason = problem.map { "the last checkpoint has no second copy: \($0)" } ?? ""
-      let isNewer = row.uncopied != checkpoint
-      if !isNewer, problem == nil { row.uncopied = nil }
-      let isOver = row.triesLeft.map { row.uncopied == nil || $0 == 0 } ?? false
-      row.triesLeft = row.triesLeft.map { $0 - 1 }
-      rows[attempt] = isOver ? nil : row
-      if isOver { return nil }
-      // For a running attempt, the next save starts another try.
-      return isNewer ? .zero : row.triesLeft != nil ? Self.latePause : nil
-    }
-    guard let retryDelay else { return }
-    Task(name: "checkpoint copy") {
-      try await Task.sleep(for: retryDelay)
-      copy(attempt)
     }
   }
 
@@ -351,12 +299,12 @@ final class TaskCheckpoints: Sendable {
   private static let pause: useconds_t = 5_000
 
   private func drop(_ row: CheckpointedAttempt, upTo attempt: AttemptID) {
-    Task(name: "checkpoints", executorPreference: FileThreads.shared) { [store, remoteCopies, log] in
+    Task(name: "checkpoints", executorPreference: FileThreads.shared) { [store, secondCopies, log] in
       // A transfer that is under way would restore the checkpoint.
-      await row.copying?.value
+      await secondCopies?.giveUp(attempt)
       do {
         try store.drop(row.key, upTo: attempt)
-        try await remoteCopies?.drop(row.task, upTo: attempt)
+        try await secondCopies?.nodes.drop(row.task, upTo: attempt)
       } catch {
         log.warning("old checkpoints not removed", metadata: ["task": "\(row.key)", "reason": "\(error)"])
       }

@@ -11,12 +11,14 @@ extension FileReader {
   ///   - first: A message with the fields that each chunk repeats.
   ///   - response: The stream to the other agent.
   ///   - offset: The start, which moves on with each chunk.
+  ///   - onProgress: Called after each chunk.
   /// - Throws: `.damaged` if the file has become shorter, `.system` if the other agent has disconnected.
   @concurrent func send(
     as name: String,
     in first: Reeve_V1_DataChunk,
     to response: RPCWriter<Reeve_V1_DataChunk>,
-    from offset: inout Int64
+    from offset: inout Int64,
+    onProgress: @Sendable () -> Void = {}
   ) async throws(DataError) {
     var chunk = first
     // At least one chunk is sent, because it also contains the other fields.
@@ -31,6 +33,7 @@ extension FileReader {
         throw DataError(.system, "the receiver disconnected: \(error)")
       }
       offset += Int64(bytes.count)
+      onProgress()
     } while offset < size
   }
 }

@@ -14,7 +14,7 @@ struct RunningTasks: Sendable {
   let gpuSampler: GPUSampler?
   let checkpoints: TaskCheckpoints
   /// The copies on other nodes. `nil`: all nodes share one store for checkpoints.
-  let copies: CheckpointCopies?
+  let secondCopies: SecondCopies?
   let requestHandler: TaskRequestHandler
   let resizing: ResizeRequests
   let supervision: SupervisorWatch
@@ -64,11 +64,11 @@ struct RunningTasks: Sendable {
       post: post
     )
     gpuSampler = GPUSampler(options, tags, log: log)
-    let store: any CheckpointStore
-    (store, copies) = try options.checkpointStore(owners: sandboxes.owners, fence: fence, log: log)
+    let (store, copies) = try options.checkpointStore(owners: sandboxes.owners, fence: fence, log: log)
+    secondCopies = copies.map { SecondCopies(on: $0) }
     checkpoints = TaskCheckpoints(
       store,
-      copiedTo: copies,
+      copiedTo: secondCopies,
       directory: options.data,
       running: running.filter { $0.value.ownCheckpoint != nil },
       signal: { attempt, number in supervisor.signal(attempt.rawValue, UInt8(clamping: number)) },
@@ -93,6 +93,7 @@ struct RunningTasks: Sendable {
     requestHandler = TaskRequestHandler(
       running: self.running,
       resizing: resizing,
+      secondCopies: secondCopies,
       data: data,
       sandboxes: sandboxes,
       post: post
@@ -111,7 +112,7 @@ struct RunningTasks: Sendable {
       group.addTask { await resizing.runUntilCancelled() }
       group.addTask { await interruptions.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
-      group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
+      group.addTask(executorPreference: FileThreads.shared) { await secondCopies?.nodes.sweep() }
     }
   }
 

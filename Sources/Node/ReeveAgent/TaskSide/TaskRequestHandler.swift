@@ -22,6 +22,8 @@ final class TaskRequestHandler: Sendable {
   private let rows = Mutex<[AttemptID: AttemptRequests]>([:])
   private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
   private let resizeRequests: ResizeRequests
+  /// `nil`: all nodes share one store for checkpoints.
+  private let secondCopies: SecondCopies?
   private let data: TaskData
   private let sandboxes: Sandboxes
   private let post: @Sendable (AgentEvent) -> Void
@@ -29,6 +31,7 @@ final class TaskRequestHandler: Sendable {
   init(
     running: LockedDictionary<AttemptID, AttemptMetadata>,
     resizing: ResizeRequests,
+    secondCopies: SecondCopies?,
     data: TaskData,
     sandboxes: Sandboxes,
     post: @escaping @Sendable (AgentEvent) -> Void
@@ -36,6 +39,7 @@ final class TaskRequestHandler: Sendable {
     callers = TaskCallers(running)
     self.runningAttempts = running
     self.resizeRequests = resizing
+    self.secondCopies = secondCopies
     self.data = data
     self.sandboxes = sandboxes
     self.post = post
@@ -143,6 +147,7 @@ final class TaskRequestHandler: Sendable {
     post(.checkpointAsked(attempt))
     let problem = try await answer(from: saver, about: attempt)
     if !problem.isEmpty { throw Refusal(.unavailable, problem) }
+    await secondCopies?.awaitCopy(of: attempt)
   }
 
   private func resize(

@@ -1,4 +1,5 @@
 import Glibc
+package import ReeveModel
 
 /// Packs directories into tar archives, compressed with zstd, which adds a checksum.
 ///
@@ -39,7 +40,7 @@ package struct CheckpointArchive: Sendable {
 
   /// Packs files, directories and links, but no pipes, sockets and devices.
   ///
-  /// If a file changes meanwhile, the archive may contain a mixture of old and new content.
+  /// An unchanged directory usually gives the same bytes again. If a file changes meanwhile, the archive may contain a mixture of old and new content.
   package func pack(_ directory: String, into archive: String) throws(DataError) {
     if account != nil, let pid = taskProcess, case let groups = ControlGroups.directories(ofTask: pid),
       !groups.isEmpty
@@ -65,6 +66,7 @@ package struct CheckpointArchive: Sendable {
     let line = """
       cd "$DIRECTORY" && find . \\( -type f -o -type d -o -type l \\) -print0 | \(Self.tarCommand) --create --file=- \
       --format=posix --sparse --null --no-recursion --files-from=- --warning=no-file-changed \
+      --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime \
       --use-compress-program='zstd --quiet \(threads)'
       """
     let status = try run(
@@ -118,6 +120,19 @@ package struct CheckpointArchive: Sendable {
     guard status.code == 0 else {
       throw DataError(.damaged, status.message)
     }
+  }
+
+  /// Computes the SHA-256 of an archive.
+  /// - Throws: `.system` if it can't be read.
+  package static func checksum(of archive: String) throws(DataError) -> DataChecksum {
+    let file = open(archive, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+    guard file >= 0 else {
+      throw DataError(.system, "can't open \(archive): \(String(cString: strerror(errno)))")
+    }
+    defer { close(file) }
+    var sum = RunningChecksum()
+    _ = try sum.add(all: file, called: archive)
+    return try sum.value()
   }
 
   /// Creates an empty directory for the copy of a task's directory. Only the task's user can enter it.

@@ -57,7 +57,7 @@ package struct CheckpointDirectory: CheckpointStore {
   package func keep(
     _ checkpoint: Checkpoint,
     of task: String,
-    _ fill: (String) throws(DataError) -> Void
+    _ fill: (String) throws(DataError) -> Bool
   ) throws(DataError) {
     try checkExists()
     let directory = directory(of: task)
@@ -70,13 +70,9 @@ package struct CheckpointDirectory: CheckpointStore {
     } catch {
       throw DataError(.system, "\(error)")
     }
-    do throws(DataError) {
-      try fill(part)
-      try sync(part)
-    } catch {
-      unlink(part)
-      throw error
-    }
+    defer { unlink(part) }
+    guard try fill(part) else { return }
+    try sync(part)
     guard rename(part, path) == 0 else {
       throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
     }

@@ -52,14 +52,14 @@ extension Checkpoint {
 package protocol CheckpointStore: Sendable {
   /// Returns the checkpoints of a task, newest first.
   func list(_ task: String) throws(DataError) -> [Checkpoint]
-  /// Stores a checkpoint that `fill` writes to the given path.
+  /// Stores a checkpoint that `fill` writes to the given path, unless `fill` returns `false`.
   ///
   /// If anything fails, nothing is stored. Afterwards, this checkpoint, the previous one and those of later
   /// attempts remain. Older ones are deleted.
   func keep(
     _ checkpoint: Checkpoint,
     of task: String,
-    _ fill: (String) throws(DataError) -> Void
+    _ fill: (String) throws(DataError) -> Bool
   ) throws(DataError)
   /// Calls `body` with the path of a checkpoint. The path is valid only during the call.
   func read(

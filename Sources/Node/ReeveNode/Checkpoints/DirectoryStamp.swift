@@ -1,7 +1,7 @@
 import Glibc
 import ReeveModel
 
-/// A fingerprint of a directory. Equal stamps mean that nothing has changed in between.
+/// A fingerprint of the entries of a directory. It reveals most writes, but not those to mapped files.
 package struct DirectoryStamp: Equatable, Sendable {
   /// Number of files, directories and other entries.
   package private(set) var entries = 0
