@@ -215,6 +215,7 @@ extension BadInput {
     BadInput(["delete"], 2, "missing argument <job>", "reeve delete [options] <job>..."),
     BadInput(["delete", "a/b"], 2, "takes whole jobs", "\"a/b\""),
     BadInput(["up", "--keep-finished", "0s"], 2, "--keep-finished", "30d"),
+    BadInput(["up", "--keep-backups", "1001"], 2, "--keep-backups", "0 for none"),
     BadInput(["up", "--keep-finished", "9d", "--keep-history", "1d"], 2, "--keep-history", "at least"),
     BadInput(["close", "a/b"], 2, "takes whole jobs", "\"a/b\""),
     BadInput(["wait"], 2, "missing argument <tasks>", "reeve wait [options] <tasks>..."),

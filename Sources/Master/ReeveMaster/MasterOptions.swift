@@ -34,6 +34,8 @@ package struct MasterOptions: Sendable {
   package var keepFinished: TimeSpan
   /// The archive keeps jobs for this time after their end.
   package var keepHistory: TimeSpan
+  /// The number of daily backups that the leader keeps. 0: it makes none.
+  package var keepBackups: Int
   /// The number of finished jobs that stay in memory. `nil`: the default of the core.
   package var archiveAfter: Int?
   /// The S3 URL to which the machines of pools copy the files of tasks. `nil`: there is none.
@@ -45,6 +47,8 @@ package struct MasterOptions: Sendable {
   package static let defaultSnapshotBytes = 16 << 20
   /// A year, and time for its report.
   package static let defaultKeepHistory = TimeSpan.seconds(400 * 86_400)
+  /// Damage that is noticed after a weekend still has an earlier backup.
+  package static let defaultKeepBackups = 3
 
   package init(
     address: Address,
@@ -61,6 +65,7 @@ package struct MasterOptions: Sendable {
     nodeLosses: UInt8 = Limits.defaultNodeLosses,
     keepFinished: TimeSpan = Limits.defaultFileRetention,
     keepHistory: TimeSpan = defaultKeepHistory,
+    keepBackups: Int = defaultKeepBackups,
     archiveAfter: Int? = nil,
     storage: String? = nil
   ) {
@@ -78,6 +83,7 @@ package struct MasterOptions: Sendable {
     self.nodeLosses = nodeLosses
     self.keepFinished = keepFinished
     self.keepHistory = keepHistory
+    self.keepBackups = keepBackups
     self.archiveAfter = archiveAfter
     self.storage = storage
   }

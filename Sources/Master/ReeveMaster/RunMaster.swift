@@ -123,6 +123,12 @@ private struct MasterEnding {
   let scrub = Scrub(of: runtime, writer, compactor, data: options.data)
   let health = HealthWatch(runtime: runtime, compactor: compactor, scrub: scrub, lease: lease as? EtcdLease)
   let masters = MasterGroup(lease: lease, position: { compactor.position }, faults: { scrub.faults() })
+  let backups = DailyBackups(
+    of: compactor.compaction.directory,
+    (lease as? EtcdLease)?.store,
+    options,
+    log: log
+  )
   let cluster = LeaderAPI(runtime: runtime, masterGroup: masters)
   let entrances = LeaderEntrances(cluster, options)
   try await withThrowingTaskGroup(of: Void.self) { group in
@@ -142,6 +148,7 @@ private struct MasterEnding {
     cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")
     runtime.listeningGroup.value = (ownAddress, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
+    Task.detached(executorPreference: FileThreads.shared, priority: .low) { await backups.run() }
     group.addTask { await health.run() }
     group.addTask { await entrances.messageSender(page: page).run() }
     group.addTask { await ending.waitAsLeader() }

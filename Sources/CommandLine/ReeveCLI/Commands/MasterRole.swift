@@ -78,6 +78,7 @@ struct MasterRole: Command {
         nodeLosses: losses.nodeLosses,
         keepFinished: retention.time,
         keepHistory: retention.historyTime,
+        keepBackups: retention.keepBackups ?? MasterOptions.defaultKeepBackups,
         archiveAfter: retention.archiveAfter,
         storage: storage.url
       )

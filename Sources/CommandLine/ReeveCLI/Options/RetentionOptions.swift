@@ -2,7 +2,7 @@ import ArgumentParser
 import ReeveMaster
 import ReeveModel
 
-/// Options for the files and records of finished jobs.
+/// Options for the files and records of finished jobs, and for backups.
 struct RetentionOptions: ParsableArguments {
   @Option(
     name: .customLong("keep-finished"),
@@ -16,6 +16,9 @@ struct RetentionOptions: ParsableArguments {
     transform: { try Quantity.duration($0, field: "") }
   )
   var keepHistory: TimeSpan?
+
+  @Option(help: ArgumentHelp("Daily backups to keep in the data directory (default: 3)", valueName: "n"))
+  var keepBackups: Int?
 
   @Option(help: ArgumentHelp("Ended jobs to keep in memory (default: 10000)", valueName: "n"))
   var archiveAfter: Int?
@@ -33,6 +36,9 @@ struct RetentionOptions: ParsableArguments {
         use: "at least the time of --keep-finished"
       )
     }
+    if let keepBackups, !(0...1_000).contains(keepBackups) {
+      throw UsageError.outOfRange("--keep-backups", keepBackups, use: "1 to 1000, or 0 for none")
+    }
     if let archiveAfter, !(0...1_000_000).contains(archiveAfter) {
       throw UsageError.outOfRange("--archive-after", archiveAfter, use: "0 to 1000000")
     }
@@ -45,6 +51,7 @@ struct RetentionOptions: ParsableArguments {
   /// The options for another process of this program.
   var arguments: [String] {
     let times = ["--keep-finished", Quantity.text(time), "--keep-history", Quantity.text(historyTime)]
-    return times + (archiveAfter.map { ["--archive-after", "\($0)"] } ?? [])
+    let backups = keepBackups.map { ["--keep-backups", "\($0)"] } ?? []
+    return times + backups + (archiveAfter.map { ["--archive-after", "\($0)"] } ?? [])
   }
 }

@@ -91,9 +91,6 @@ package struct Backup: Codable, Sendable {
       hasArchive: check.hasArchive
     )
     try file.finish(summary: [UInt8](JSONEncoder().encode(backup)))
-    do { try writeWhole("", to: layout.lastBackup) } catch {
-      warn("the metrics won't show this backup: \(error.message)")
-    }
     return backup
   }
 

@@ -16,7 +16,9 @@ package struct StoreLayout: Sendable {
   var token: String { data + "/token" }
   /// The token of an unfinished replacement. Empty: the replacement is due, but hasn't begun.
   var nextToken: String { data + "/token.next" }
-  /// An empty file that each backup replaces, so that the metrics have its time.
+  /// The backups that the leader makes by itself.
+  var dailyBackups: String { data + "/backups" }
+  /// An empty file that each backup of an operator replaces, so that the metrics have its time.
   var lastBackup: String { data + "/last-backup" }
   /// A backup from which the next master takes old jobs and results.
   var backupToImport: String { "\(data)/\(Self.importName)" }
@@ -76,6 +78,10 @@ package struct StoreLayout: Sendable {
       try ClusterID.read(in: $0).map { $0 == ownCluster } ?? false
     }
   }
+
+  /// Shows the time of an operator's backup in the metrics. Daily backups don't count, because they share the master's disk.
+  /// - Throws: `JournalError` if the directory isn't writable.
+  package func recordBackup() throws { try writeWhole("", to: lastBackup) }
 
   /// Keeps masters from starting until the token is replaced.
   func requireNewToken() throws {

@@ -34,6 +34,9 @@ struct SaveStore: Command {
       let backup = try await Backup.save(layout, store.url.map { EtcdStore($0) }, to: file) {
         StandardError.write("reeve: \($0)\n")
       }
+      do { try layout.recordBackup() } catch {
+        StandardError.write("reeve: the metrics won't show this backup: \(error)\n")
+      }
       output.report(backup.fields, line: "saved \(backup.contents) to \(file)")
     } catch let error as JournalError { throw Refusal(error) }
     return ExitStatus.done
