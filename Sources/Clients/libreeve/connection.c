@@ -152,7 +152,8 @@ static bool take_in(struct connection *c, const Reeve__Api__V1__OpenSessionRespo
         subscribe(c, down->subscribed);
         return true;
       }
-      leave(c, "the master's first message is not the answer to the subscription");
+      // A busy master sends heartbeats before its answer. It may still act on the subscription of a stream that was left.
+      if (down->event_case != EVENT(HEARTBEAT)) leave(c, "the master's first message is not the answer to the subscription");
       return false;
     case SUBSCRIBED:
       if (is_subscribed) {

@@ -99,6 +99,18 @@ static void a_stream_begins_with_one_answer_to_the_subscription(void) {
   story_end(&s);
 }
 
+static void a_heartbeat_may_come_before_the_answer_to_the_subscription(void) {
+  struct story s;
+  story_begin(&s);
+  CHECK(reeve_open(&s.options, &s.r) == 0);
+  master_answer(&s.master);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
+  say_text(&s, "heartbeat {}");
+  say_subscribed(&s, 60000000, false);
+  expect(&s, "subscribed sweep");
+  story_end(&s);
+}
+
 static void replies_to_what_was_not_asked_change_nothing(void) {
   struct story s;
   story_begin(&s);
@@ -222,6 +234,7 @@ void run_nonsense_tests(void) {
   RUN(updates_may_have_unknown_reasons_but_need_a_task_and_a_known_state);
   RUN(offers_of_nothing_end_the_stream);
   RUN(a_stream_begins_with_one_answer_to_the_subscription);
+  RUN(a_heartbeat_may_come_before_the_answer_to_the_subscription);
   RUN(replies_to_what_was_not_asked_change_nothing);
   RUN(messages_up_to_64_MiB_are_taken);
   RUN(half_a_message_is_no_message);
