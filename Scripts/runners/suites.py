@@ -90,7 +90,7 @@ class Plan:
 
     def cluster(self):
         main = f"{SWIFT_PATTERNS['cluster']}/({'|'.join(MAIN_CLUSTER_SUITES)})Tests/"
-        return self.swift("cluster", main if self.mode == "default" else None)
+        return self.swift("cluster", main if self.mode == "default" else None, width=min(4, count_tracks(self.is_optimised)))
 
     def api(self):
         return self.pytest("api", *(["-k", " or ".join(MAIN_API_MODULES)] if self.mode == "default" else []), jobs=2)
@@ -209,7 +209,7 @@ class Plan:
 
 
 def count_tracks(is_optimised: bool) -> float:
-    """Returns how many tracks may run at once.
+    """Returns how many tracks may run at once, and how many clusters in one lane.
 
     A track with unoptimised programs fills a CPU. More tracks than CPUs would end no sooner, and each of their processes
     would wait so long for a CPU that leases and deadlines expire.

@@ -158,7 +158,7 @@ extension ClusterTests.ParallelTests {
     @Test func `a master that starts while etcd is down ends its former lease later`() async throws {
       try await TemporaryCluster.prepare { cluster in
         let etcd = try EtcdMembers(of: cluster)
-        let options = ["--store", "etcd://\(etcd.addresses)/test"]
+        let options = ["--store", "etcd://\(etcd.addresses)/test?lease=60s"]
         try await cluster.start(options)
         try await cluster.stop()
         // Simulates a dead leader whose lease doesn't expire during the test.
