@@ -131,7 +131,7 @@ import Testing
       (#""warning": "KILL@5s""#, "warning", "USR1@60s"), (#""warning": "USR1@5s""#, "warning", "time limit"),
       (#""warning": "USR1@5s", "time": "5s""#, "warning", "less than the time limit"),
       (#""inputs": "x""#, "inputs", "a list of names"),
-      (#""outputs": [""]"#, "outputs", #"data name """#), (#""labels": ["x"]"#, "labels", ""),
+      (#""outputs": [""]"#, "outputs", #"data name """#), (#""labels": ["x"]"#, "labels", "an object of strings"),
       (#""after": [{"task": "0", "when": "done"}]"#, "after", "\"ended\""),
       (#""after": [{"job": "a/b"}]"#, "after", "invalid job ID"),
       (#""after": [{"task": "0", "each": 1}]"#, "after", "true or false"),
