@@ -72,7 +72,7 @@ class Site(Cluster):
             "--env",
             f"SITE={self.directory}",
         ]
-        self.reeve("submit", *options, "--retries", "1", "--retry-on", "7", "--", "sh", "-c", script)
+        self.reeve("submit", *options, "--grace", "1h", "--retries", "1", "--retry-on", "7", "--", "sh", "-c", script)
 
     def found(self):
         self.reeve("wait", "job")
@@ -99,6 +99,23 @@ def test_a_write_to_a_mapped_file_is_saved():
     (site.directory / "mapped.py").write_text(MAPPED_WRITES)
     site.submit('python3 "$SITE/mapped.py"; exit 7')
     assert site.found() == {"counter": b"later"}
+
+
+def test_a_task_can_save_when_it_is_told_to_stop():
+    site = Site()
+    site.submit("""trap 'echo new >step; reeve task checkpoint; kill -KILL $$' TERM
+        echo old >step; touch "$SITE/ready"; while :; do sleep 0.1 || true; done""")
+    site.await_file("ready")
+    site.reeve("requeue", "job")
+    assert site.found() == {"step": b"new\n"}
+
+
+def test_a_deleted_directory_is_an_error_and_the_last_save_stays():
+    site = Site()
+    site.submit("""echo 1 >step; reeve task checkpoint; cd ..; rm -r state
+        reeve task checkpoint 2>"$SITE/error" || exit 7""")
+    assert site.found() == {"step": b"1\n"}
+    assert "is missing" in (site.directory / "error").read_text()
 
 
 def test_only_a_new_state_is_kept():

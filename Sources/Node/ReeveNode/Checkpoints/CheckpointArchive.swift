@@ -64,6 +64,7 @@ package struct CheckpointArchive: Sendable {
     _ variables: [String: String]
   ) throws(DataError) {
     let line = """
+      [ -d "$DIRECTORY" ] || { echo "the directory $DIRECTORY is missing; create it again" >&2; exit 2; }
       cd "$DIRECTORY" && find . \\( -type f -o -type d -o -type l \\) -print0 | \(Self.tarCommand) --create --file=- \
       --format=posix --sparse --null --no-recursion --files-from=- --warning=no-file-changed \
       --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime \

@@ -115,6 +115,32 @@ import Testing
     #expect(story.effects == [])
   }
 
+  @Test(arguments: [false, true])
+  mutating func `a task can request checkpoints during its grace period`(isCancelled: Bool) {
+    run()
+    story.at(5_000, order(.preempted))
+    if isCancelled { story.at(5_050, order(.cancelled)) }
+    story.at(5_100, .checkpointMade(1))
+    for time: Int64 in [5_200, 5_400] {
+      story.at(time, .checkpointAsked(1))
+      #expect(story.effects == [.save(1)])
+      story.at(time + 100, .checkpointMade(1))
+      #expect(story.effects == [])
+    }
+    story.at(100_000)
+    #expect(story.effects == [])
+  }
+
+  @Test mutating func `a request outlasts the kill command that a slow checkpoint has delayed`() {
+    run()
+    story.at(5_000, order(.preempted))
+    story.at(6_000, .checkpointAsked(1))
+    story.at(65_000)
+    #expect(story.effects == [.kill(1, .preempted, grace: .seconds(2))])
+    story.at(66_000, .checkpointMade(1))
+    #expect(story.effects == [.save(1)])
+  }
+
   @Test mutating func `an ended task isn't saved any more`() {
     run()
     story.at(5_000, .ended(AttemptID(1).end(on: 7)))

@@ -121,7 +121,7 @@ import Testing
     #expect(ask(1, for: "n0-0")?.mayHaveCopies == false)
     #expect(ask(3, for: "n0-0")?.keptFor == nil, "it may be of a master that has lost its data")
     master.order(.cancel, "j/t1")
-    #expect(ask(2, for: "n0-0")?.keptFor == .seconds(7 * 86_400))
+    #expect(ask(2, for: "n0-0")?.keptFor == .seconds(30 * 86_400))
     let asked = names(1, for: "n1-0")
     let far = try #require((0..<40).map { "n0-\($0)" }.first { !asked.contains($0) })
     let node = try #require(master.core.state.registry.node(named: far))

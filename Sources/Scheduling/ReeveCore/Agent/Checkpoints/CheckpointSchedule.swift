@@ -25,6 +25,12 @@ package struct CheckpointSchedule: Sendable {
     var nextSaveDue: Instant?
     /// The latest time to stop the attempt. It is stopped earlier if its last save is complete.
     var endDue: Instant?
+    /// Whether the program waits for a save that hasn't begun.
+    var isRequested = false
+    /// Whether the attempt has got its kill command. It is then saved only on request.
+    var isStopping = false
+
+    var plansSaves: Bool { isRequested || !isStopping }
   }
 
   private enum Step: Sendable {
@@ -61,7 +67,10 @@ package struct CheckpointSchedule: Sendable {
   }
 
   /// Saves a checkpoint now, because the program has written its state.
-  package mutating func saveNow(_ attempt: AttemptID, at now: Instant) { save(attempt, from: now) }
+  package mutating func saveNow(_ attempt: AttemptID, at now: Instant) {
+    rows[attempt]?.isRequested = true
+    save(attempt, from: now)
+  }
 
   private mutating func save(_ attempt: AttemptID, from dueAt: Instant) {
     guard let row = rows[attempt], !row.isSavedElsewhere else { return }
@@ -78,13 +87,14 @@ package struct CheckpointSchedule: Sendable {
   /// do nothing but save.
   package mutating func saved(_ attempt: AttemptID, at now: Instant) {
     guard let row = rows[attempt], row.step == .saving else { return }
+    rows[attempt]?.step = .idle
     if let next = row.nextSaveDue {
       rows[attempt]?.nextSaveDue = nil
       scheduleStep(attempt, .warned, at: max(now, next))
     } else if row.endDue != nil {
       rows[attempt]?.endDue = now
       deadlines.insert(attempt, at: now)
-    } else {
+    } else if !row.isStopping {
       scheduleStep(
         attempt,
         .idle,
@@ -121,16 +131,29 @@ package struct CheckpointSchedule: Sendable {
   /// - Returns: whether its stop was delayed.
   package mutating func stopWaiting(_ attempt: AttemptID) -> Bool {
     guard rows[attempt]?.endDue != nil else { return false }
-    rows[attempt] = nil
+    noteKill(of: attempt)
     return true
+  }
+
+  /// Drops the planned saves of an attempt. Its program may still request one during the grace period.
+  private mutating func noteKill(of attempt: AttemptID) {
+    guard var row = rows[attempt] else { return }
+    row.endDue = nil
+    row.isStopping = true
+    if !row.isRequested {
+      row.due = nil
+      row.nextSaveDue = nil
+    }
+    rows[attempt] = row
+    if let dueAt = row.due { deadlines.insert(attempt, at: dueAt) }
   }
 
   /// Removes and returns the actions that are due.
   package mutating func takeDue(at now: Instant) -> [(attempt: AttemptID, action: Action)] {
-    deadlines.takeDue(at: now) { rows[$0] != nil }.compactMap { attempt in
+    deadlines.takeDue(at: now) { rows[$0]?.plansSaves == true }.compactMap { attempt in
       guard let row = rows[attempt] else { return nil }
       if let end = row.endDue, end <= now {
-        rows[attempt] = nil
+        noteKill(of: attempt)
         return (attempt, .end)
       }
       guard let dueAt = row.due, dueAt <= now else { return nil }
@@ -139,6 +162,7 @@ package struct CheckpointSchedule: Sendable {
         return (attempt, .warn(signal: warning.signal))
       }
       rows[attempt]?.step = .saving
+      rows[attempt]?.isRequested = false
       rows[attempt]?.saveBeganAt = now
       rows[attempt]?.due = nil
       return (attempt, .save)
@@ -156,7 +180,7 @@ package struct CheckpointSchedule: Sendable {
   /// Describes each attempt without a planned checkpoint. Empty: there is none.
   package func violations() -> [String] {
     let scheduledAttempts = deadlines.attempts
-    let waiting = rows.filter { $0.value.step != .saving && !$0.value.isSavedElsewhere }
+    let waiting = rows.filter { _, row in row.plansSaves && row.step != .saving && !row.isSavedElsewhere }
     return waiting.filter { !scheduledAttempts.contains($0.key) }.keys.sorted().map {
       "attempt \($0) has a checkpoint that nobody makes"
     }

@@ -26,8 +26,6 @@ extension MasterCore {
   private static let holdersMax = 12
   /// Number of additional nodes from other racks than that of the first.
   private static let farHoldersMax = 4
-  /// Time for which checkpoints of failed and cancelled tasks are kept, because users may retry them.
-  private static let keptForRetry = TimeSpan.seconds(7 * 86_400)
 
   func holders(of task: TaskNumber, for asker: String) -> CheckpointHolders {
     let askerNode = cluster.state.registry.node(named: asker)
@@ -62,12 +60,13 @@ extension MasterCore {
     cluster.state.jobs.number(of: task).map { cluster.state.jobs[$0].hasRetriedEndedTasks } ?? false
   }
 
+  /// Users may retry a failed or cancelled task for as long as its job has files.
   private func keptFor(_ task: TaskNumber) -> TimeSpan? {
     guard let state = cluster.state.state(of: task) else {
-      return task < cluster.state.jobs.nextTask ? Self.keptForRetry : nil
+      return task < cluster.state.jobs.nextTask ? settings.keepFinished : nil
     }
     guard state.isTerminal else { return nil }
-    return state == .succeeded ? .zero : Self.keptForRetry
+    return state == .succeeded ? .zero : settings.keepFinished
   }
 
   /// Heaviest nodes for a task, followed by the heaviest ones of other racks.
