@@ -36,7 +36,7 @@ groups:
         for: 30m
         labels: {severity: info}
         annotations:
-          summary: "The cluster has no backup. Run `reeve store save` each day."
+          summary: "The cluster may have backups only on its master's disk. Run `reeve store save` to another disk each day."
       - alert: ReeveBackupOld
         expr: time() - (max(max_over_time(reeve_backup_timestamp_seconds[1d])) != 0) > 26 * 3600
         labels: {severity: warning}

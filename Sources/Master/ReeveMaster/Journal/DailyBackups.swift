@@ -67,11 +67,7 @@ struct DailyBackups: Sendable {
 
   private func save() async throws {
     let files = FileManager.default
-    try files.createDirectory(
-      atPath: layout.dailyBackups,
-      withIntermediateDirectories: true,
-      attributes: [.posixPermissions: 0o700]
-    )
+    try makeFolder()
     // A killed leader leaves incomplete files.
     TemporaryArchive.removeAll(in: layout.dailyBackups)
     for path in ownFiles where !path.hasSuffix(Self.suffix) { try files.removeItem(atPath: path) }
@@ -86,6 +82,18 @@ struct DailyBackups: Sendable {
     log.info("daily backup saved", metadata: ["path": "\(path)", "position": "\(backup.position)"])
   }
 
+  private func makeFolder() throws(Refusal) {
+    let folder = layout.dailyBackups
+    guard mkdir(folder, 0o700) == 0 || errno == EEXIST, access(folder, W_OK) == 0 else {
+      let reason = String(cString: strerror(errno))
+      throw Refusal(
+        .unavailable,
+        "can't write to \(folder.quoted): \(reason)",
+        hint: "check its permissions, and that its disk is mounted"
+      )
+    }
+  }
+
   /// A backup is at most as large as the master's files, and needs a temporary copy of the archive.
   private func checkSpace() throws {
     let files = FileManager.default
@@ -97,7 +105,7 @@ struct DailyBackups: Sendable {
     guard MasterFaults.hasSpace(in: layout.dailyBackups, for: needed) else {
       throw Refusal(
         .unavailable,
-        "\(layout.dailyBackups.quoted) has less than \(needed >> 20) MiB free, or isn't writable",
+        "\(layout.dailyBackups.quoted) has less than \(needed >> 20) MiB free",
         hint: "free space, or make it a link to a directory on another disk"
       )
     }
