@@ -66,9 +66,9 @@ def output_of(*command, **options):
     return checked_output(run(*command, **options))
 
 
-def checksums(directory):
+def checksums(directory, *ignored_names):
     """Describes the stored data in a directory. Leaves out empty files, and those with which processes exclude each other."""
-    files = [path for path in directory.rglob("*") if path.is_file() and not path.name.endswith(("lease", "lock", "-shm"))]
+    files = [path for path in directory.rglob("*") if path.is_file() and path.name not in ["lock", "jobs.db-shm", *ignored_names]]
     return {path.relative_to(directory): hashlib.sha256(content).hexdigest() for path in files if (content := path.read_bytes())}
 
 

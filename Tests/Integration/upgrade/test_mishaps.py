@@ -28,7 +28,7 @@ def check_rejection(ended, *builds):
 
 def contents(cluster):
     keys = [cluster.output("etcdctl", "get", "--prefix", "--hex", f"/test/{key}") for key in ["journal", "snapshot"] if cluster.store]
-    return checksums(cluster.data("m1")) | {"etcd": keys}
+    return checksums(cluster.data("m1"), "lease") | {"etcd": keys}
 
 
 def check_rejections(cluster, build, commands):
