@@ -63,8 +63,6 @@ class Site(Cluster):
         options = [
             "--id",
             "job",
-            "--name",
-            "task",
             "--checkpoint",
             "state",
             "--constraint",
