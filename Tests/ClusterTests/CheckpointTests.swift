@@ -126,20 +126,32 @@ extension ClusterTests.ParallelTests {
           files: "\(cluster.directory)/cc"
         )
         #expect(try await built.end().status == 0)
+        // Attempts have no end until the test has seen a save. So the work doesn't depend on the machine's speed.
+        let (seen, rest) = ("\(cluster.directory)/seen", 100_000)
+        let choice =
+          "limit=1000000000000; [ -e \(seen) ] && read next _ < $REEVE_CHECKPOINT/collatz && limit=$((next + \(rest)))"
         let submitted = try await cluster.reeve([
           "submit", "--id", "collatz", "--checkpoint", "state", "--checkpoint-every", "2s",
           "--checkpoint-warn", "USR1@500ms", "--time", "5s", "--retries", "20", "--retry-delay", "10ms", "--",
           "sh", "-c",
-          script("\(program) 50000000", in: cluster),
+          "\(choice); " + script("\(program) $limit", in: cluster),
         ])
         #expect(submitted.status == 0, "\(submitted)")
         try await waitUntil("it is saved") {
           let shown = try await cluster.reeve("show", "collatz/sh", "--json").stdout
           return shown.contains(#""checkpointBytes": "#) && !shown.contains(#""checkpointed": null"#)
         }
+        _ = try cluster.write("", to: "seen")
         #expect(try await cluster.reeve("wait", "collatz").status == 0)
-        #expect(try await cluster.reeve("logs", "collatz").stdout == "36791535 takes 744 steps\n")
         let begins = began(cluster)
+        let uninterrupted = try await Program(
+          program,
+          ["\(try #require(begins.last) + rest)"],
+          environment: [:],
+          files: "\(cluster.directory)/alone"
+        ).end()
+        #expect(uninterrupted.stdout.hasSuffix(" steps\n"))
+        #expect(try await cluster.reeve("logs", "collatz").stdout == uninterrupted.stdout)
         #expect(begins.count > 1 && begins == begins.sorted() && begins.last ?? 0 > 1, "\(begins)")
       }
     }

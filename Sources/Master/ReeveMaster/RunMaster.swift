@@ -115,7 +115,7 @@ private struct MasterEnding {
   let runtime = try MasterRuntime(files, options, token: token, logins: logins, log: log)
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
-  startMaintenance(of: runtime, options)
+  startMaintenance(of: runtime, compactor, under: lease, options, log: log)
   keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.measureProgress(with: writer) }
   // The standby's proxies release the ports here.
   await succession.proxies?.close()
@@ -123,12 +123,6 @@ private struct MasterEnding {
   let scrub = Scrub(of: runtime, writer, compactor, data: options.data)
   let health = HealthWatch(runtime: runtime, compactor: compactor, scrub: scrub, lease: lease as? EtcdLease)
   let masters = MasterGroup(lease: lease, position: { compactor.position }, faults: { scrub.faults() })
-  let backups = DailyBackups(
-    of: compactor.compaction.directory,
-    (lease as? EtcdLease)?.store,
-    options,
-    log: log
-  )
   let cluster = LeaderAPI(runtime: runtime, masterGroup: masters)
   let entrances = LeaderEntrances(cluster, options)
   try await withThrowingTaskGroup(of: Void.self) { group in
@@ -148,7 +142,6 @@ private struct MasterEnding {
     cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")
     runtime.listeningGroup.value = (ownAddress, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
-    Task.detached(executorPreference: FileThreads.shared, priority: .low) { await backups.run() }
     group.addTask { await health.run() }
     group.addTask { await entrances.messageSender(page: page).run() }
     group.addTask { await ending.waitAsLeader() }
@@ -169,7 +162,16 @@ private struct MasterEnding {
   }
 }
 
-private func startMaintenance(of runtime: MasterRuntime, _ options: MasterOptions) {
+private func startMaintenance(
+  of runtime: MasterRuntime,
+  _ compactor: Compactor,
+  under lease: any Lease,
+  _ options: MasterOptions,
+  log: Logger
+) {
+  let store = (lease as? EtcdLease)?.store
+  let backups = DailyBackups(of: compactor.compaction.directory, store, options, log: log)
+  Task.detached(executorPreference: FileThreads.shared, priority: .low) { await backups.run() }
   runtime.compareStorage(in: options.data)
   runtime.maintainStorage(keptFor: options.keepFinished)
   Task.detached { await runtime.maintainUploads() }
