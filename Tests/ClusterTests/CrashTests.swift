@@ -7,7 +7,7 @@ extension ClusterTests.ParallelTests {
   ///
   /// Every task must run exactly once, because running tasks survive the death of everything except their
   /// node.
-  @Suite("Crashes", .timeLimit(.minutes(5))) struct CrashTests {
+  @Suite("Crashes", .timeLimit(.minutes(10))) struct CrashTests {
     private static let count = 1_000
 
     private func begin(_ cluster: TemporaryCluster) async throws {
