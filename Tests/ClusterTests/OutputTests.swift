@@ -71,7 +71,10 @@ extension ClusterTests.ParallelTests {
       async throws
     {
       try await TemporaryCluster.run { cluster in
-        let own = ["agent", "--name", "far", "--cpus", "16", "--data", "\(cluster.directory)/far"]
+        let own = [
+          "agent", "--name", "far", "--cpus", "16", "--data", "\(cluster.directory)/far", "--same-disk",
+          "node-0,node-1",
+        ]
         let agent = try cluster.begin(own)
         try await waitUntil("it is there") { try await cluster.reeve("nodes").stdout.contains("far") }
         let script = "echo kept"

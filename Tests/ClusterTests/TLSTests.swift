@@ -70,7 +70,7 @@ extension ClusterTests.ParallelTests {
         #expect(try await failure(session, ports[1], as: rack).contains("is for a rack scheduler"))
         // Otherwise each node could read the output of all tasks.
         for method in Reeve_V1_NodeFiles.Method.descriptors
-        where !["ReadData", "KeepData"].contains(method.method) {
+        where !["ReadData", "KeepFiles", "ReadAttempts"].contains(method.method) {
           #expect(try await failure(method, ports[2], as: node).contains("is for an agent"))
         }
         let client = try await cluster.reeve("ps", environment: ["REEVE_ADDRESS": "127.0.0.1:\(ports[2])"])

@@ -35,7 +35,28 @@ extension MasterRuntime {
 
   /// - Returns: Those file IDs that had files.
   @concurrent func deleteFiles(named jobs: Set<JobID>) async throws(Refusal) -> Set<JobID> {
-    let names = await livingNodes().keys
+    let names = Set(await livingNodes().keys)
+    var (jobsWithFiles, silent) = await deleteFiles(of: jobs, on: names)
+    // A node may have got a copy after its own deletion, and before that of the sender.
+    if storage == nil, names.count > 1 {
+      silent.formUnion(await deleteFiles(of: jobsWithFiles, on: names.subtracting(silent)).silent)
+    }
+    // The nodes come first, because they may still be copying.
+    jobsWithFiles.formUnion(try await deleteStoredFiles(of: jobs))
+    guard silent.isEmpty else {
+      throw Refusal(
+        .unavailable,
+        "files may be left on unreachable nodes: \(silent.sorted().joined(separator: ", "))",
+        hint: "run the command again when the nodes are back"
+      )
+    }
+    return jobsWithFiles
+  }
+
+  /// - Returns: The jobs that had files on these nodes, and the nodes that haven't answered.
+  @concurrent private func deleteFiles(of jobs: Set<JobID>, on names: Set<String>) async -> (
+    found: Set<JobID>, silent: Set<String>
+  ) {
     var jobsWithFiles: Set<JobID> = []
     var silent: Set<String> = []
     await withTaskGroup(of: (String, JobID, Bool?).self) { group in
@@ -53,16 +74,7 @@ extension MasterRuntime {
       }
       for await answer in group { handleAnswer(answer) }
     }
-    // The nodes come first, because they may still be copying.
-    jobsWithFiles.formUnion(try await deleteStoredFiles(of: jobs))
-    guard silent.isEmpty else {
-      throw Refusal(
-        .unavailable,
-        "files may be left on unreachable nodes: \(silent.sorted().joined(separator: ", "))",
-        hint: "run the command again when the nodes are back"
-      )
-    }
-    return jobsWithFiles
+    return (jobsWithFiles, silent)
   }
 
   /// - Returns: The jobs that had files in the object storage.

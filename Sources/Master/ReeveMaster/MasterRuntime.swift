@@ -35,7 +35,7 @@ final class MasterRuntime: Sendable {
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes = NodeTunnels()
-  let keeperSearches = LockedDictionary<NodeNumber, KeeperSearch>()
+  let copySurveys = CopySurveys()
   let deliveries = Outbox<(OutboundMessage, MessageChannel?)>()
   let dataSetCalls = DataSetCalls()
   /// `nil`: the cluster has no object storage.

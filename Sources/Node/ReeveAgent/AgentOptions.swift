@@ -96,6 +96,8 @@ package struct AgentOptions: Sendable {
   package var checkpoints: String?
   /// The S3 URL under which the cluster keeps its files. `nil`: they stay on the nodes.
   package var storage: String?
+  /// The other nodes on this node's disk. A copy there would protect nothing.
+  package var sameDisk: [String] = []
   /// The S3 URLs of the prefixes that tasks may name as inputs.
   package var allowedInputs: [String] = []
   /// Is called whenever a rack scheduler has accepted the node.

@@ -10,7 +10,7 @@ extension NodeFilesService {
     let job = JobID(request.job)
     try job.validate(field: "job")
     var reply = Reeve_V1_DeleteFilesReply()
-    await sandboxes.saver?.forget(job)
+    await sandboxes.keeping.forget(job)
     reply.found = cleaner.delete(job)
     return reply
   }

@@ -43,7 +43,7 @@ extension NodeFilesService {
     }
     do {
       let links = try result.get()
-      if !request.stored { sandboxes.saver?.add(links.map(\.item.name)) }
+      if !request.stored { sandboxes.keeping.add(links.map(\.item.name)) }
       post(.stored(links))
     } catch let error as DataError { throw RPCError(error) }
     return Reeve_V1_LinkDataReply()

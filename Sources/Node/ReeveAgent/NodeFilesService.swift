@@ -14,6 +14,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let shares: [String: NodeDataSet]
   let live: RunningTasks
   let cleaner: FileCleaner
+  let disk: NodeDisk
   let post: @Sendable (AgentEvent) -> Void
   private let transfers = Transfers()
   private let startedAt = WallTime(Date())
@@ -28,6 +29,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     data: TaskData,
     live: RunningTasks,
     cleaner: FileCleaner,
+    disk: NodeDisk,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.sandboxes = sandboxes
@@ -35,6 +37,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     shares = data.shared.shares
     self.live = live
     self.cleaner = cleaner
+    self.disk = disk
     self.post = post
   }
 
@@ -43,7 +46,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_LogChunk>,
     context: ServerContext
   ) async throws {
-    if request.mayBeStored, request.source.ended < startedAt, !sandboxes.hasFiles(of: request.source) {
+    if request.mayBeStored, request.source.ended < startedAt, !hasFiles(for: request) {
       throw RPCError(code: .notFound, message: "an earlier machine may have run the attempt")
     }
     if request.hasFiles { return try await readSandbox(request, to: response) }
@@ -61,6 +64,14 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     } catch is TaskAccounts.Unusable {
       throw RPCError(code: .notFound, message: "the node doesn't run tasks of \(request.user.quoted)")
     }
+  }
+
+  /// Whether the node has the requested part of an attempt. It may keep only a copy of the other part.
+  private func hasFiles(for request: Reeve_V1_ReadLogRequest) -> Bool {
+    let attempt = ArchivedAttempt(AttemptID(request.attempt), of: request.keptAs, hasFailed: request.failed)
+    let isInSandbox = request.hasFiles || !request.file.isEmpty
+    return sandboxes.isRunning(attempt.id)
+      || sandboxes.archive.has(isInSandbox ? .sandbox(attempt) : .output(attempt))
   }
 
   @concurrent private func read(

@@ -48,8 +48,8 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     post: post
   )
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
-  let listener = options.listener(for: opened, cleaner, log: log, post: post)
   let disk = processes.disk
+  let listener = options.listener(for: opened, cleaner, disk, log: log, post: post)
   let watch = HealthMonitor(options.health, node: node, directory: options.data, disk, log: log, post: post)
   let sandboxWatch = DiskUsageMonitor(processes: processes, cleaner: cleaner, post: post)
   let socketDirectories = [options.data, drivers.caller.files.sockets]
@@ -120,16 +120,17 @@ private struct OpenedNode {
     let store = try DataStore(directory: options.data)
     fence = try FencingRecord(directory: options.data)
     windows = WindowRecord(directory: options.data, log: log)
-    let saver = try FileSaver(options, fence: fence, log: log)
+    let keeping: any FileKeeping = try FileSaver(options, fence: fence, log: log) ?? CopyQueue()
     sandboxes = try Sandboxes(
       directory: options.data,
       archive: archive,
-      saver: saver,
+      keeping: keeping,
       accounts: accounts,
       running: recovered.slots,
       log: log
     )
-    data = try TaskData(store, of: options, recovered, supervisorState, saver, log: log, post: post)
+    data = try TaskData(store, of: options, recovered, supervisorState, keeping, log: log, post: post)
+    life = try countStart(options.data + "/incarnation")
     live = try RunningTasks(
       recovered.tags,
       options,
@@ -138,11 +139,11 @@ private struct OpenedNode {
       data,
       sandboxes,
       try TaskInputs(supervisor, supervisorState, in: options.data),
+      KeeperCopier(options, disk: life.incarnation, sandboxes, store, fence: fence, log: log),
       fence: fence,
       log: log,
       post: post
     )
-    life = try countStart(options.data + "/incarnation")
     drivers = try NodeDrivers(
       options,
       accounts,
@@ -179,7 +180,7 @@ extension TaskData {
     of options: AgentOptions,
     _ recovered: Recovered,
     _ supervisorState: SupervisorState,
-    _ saver: FileSaver?,
+    _ keeping: any FileKeeping,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
@@ -190,7 +191,7 @@ extension TaskData {
       of: Set(recovered.tags.keys).union(supervisorState.ended.map { AttemptID($0.attempt) }),
       s3: options.s3,
       membership: options.membership,
-      saver: saver,
+      keeping: keeping,
       log: log,
       post: post
     )
@@ -215,6 +216,7 @@ extension AgentOptions {
   fileprivate func listener(
     for node: OpenedNode,
     _ cleaner: FileCleaner,
+    _ disk: NodeDisk,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) -> Listener {
@@ -223,6 +225,7 @@ extension AgentOptions {
       data: node.data,
       live: node.live,
       cleaner: cleaner,
+      disk: disk,
       post: post
     )
     return makeListener(

@@ -28,8 +28,9 @@ final class Sandboxes: Sendable {
   private let state: Mutex<State>
   /// The files of ended attempts.
   let archive: AttemptArchive
-  /// Copies them to the object storage. `nil`: the agent has none.
-  let saver: FileSaver?
+  let keeping: any FileKeeping
+  /// `nil`: the agent has no object storage.
+  var saver: FileSaver? { keeping as? FileSaver }
   let output: OutputLog
   let owners: FileOwners
   /// The time for which files of finished jobs are kept. `nil`: no master has answered yet.
@@ -39,7 +40,7 @@ final class Sandboxes: Sendable {
   init(
     directory: String,
     archive: AttemptArchive,
-    saver: FileSaver?,
+    keeping: any FileKeeping,
     accounts: TaskAccounts,
     running: [AttemptID: Slot],
     log: Logger
@@ -47,7 +48,7 @@ final class Sandboxes: Sendable {
     self.directory = directory
     self.accounts = accounts
     self.archive = archive
-    self.saver = saver
+    self.keeping = keeping
     let slots = try SlotPool(directory: directory, archive: archive, inUse: Set(running.values))
     state = Mutex(State(slots: slots, running: running))
     output = OutputLog(directory: directory, archive: archive)
@@ -147,6 +148,7 @@ final class Sandboxes: Sendable {
   ///   - hasFailed: Whether the attempt has failed.
   func giveBack(_ attempt: AttemptID, _ changes: SlotChanges, name: String, hasFailed: Bool) {
     let endedAt = WallTime(Date())
+    let isSilent = isRunning(attempt) && changes.isDisjoint(with: [.stdout, .stderr])
     if changes.contains(.temporary), let slot = slot(of: attempt) {
       archive.delete("\(directory)/\(slot.temporary)")
     }
@@ -166,7 +168,7 @@ final class Sandboxes: Sendable {
       return state.readers.removeValue(forKey: attempt) ?? []
     }
     // Also without a slot, because an earlier agent may have been killed right after it moved the files.
-    saver?.add(ArchivedAttempt(attempt, of: name, hasFailed: hasFailed), ended: endedAt)
+    keeping.add(ArchivedAttempt(attempt, of: name, hasFailed: hasFailed), ended: endedAt, isSilent: isSilent)
     for reader in readers { reader.post(true) }
   }
 

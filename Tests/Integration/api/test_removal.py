@@ -1,46 +1,13 @@
 """Outputs and uploads outlive their nodes."""
 
-import shutil
-import signal
-
 import pytest
-from support import PATIENCE_SECONDS, Cluster, free_address, processes, send_signal, wait_for
+from separate_nodes import Nodes
+from support import wait_for
 
 pytestmark = pytest.mark.api
 
 
-class Nodes(Cluster):
-    """A server whose agents nothing restarts."""
-
-    def __init__(self):
-        super().__init__()
-        self.environment.update(REEVE_DATA=self.directory / "data", REEVE_ADDRESS=free_address())
-        self.start_master()
-        self.start_rack()
-        self.agents = {}
-
-    def start_master(self):
-        self.server = self.start("master", "reeve", "master", "--address", self.environment["REEVE_ADDRESS"], "--node-timeout=10s")
-        wait_for("the master", lambda: self.try_reeve("masters").returncode == 0)
-
-    def start_rack(self):
-        self.rack = self.start("rack", "reeve", "rack", "--address", "127.0.0.1:0")
-
-    def add(self, *names):
-        for name in names:
-            options = ["--name", name, "--data", self.directory / name, "--cpus=2", "--allow-root", "--address=127.0.0.1:0"]
-            self.agents[name] = self.start(name, "reeve", "agent", *options)
-        wait_for("the nodes", lambda: all(self.states().get(name) == "up" for name in names))
-
-    def states(self):
-        return {node["name"]: node["state"] for node in self.json("nodes")}
-
-    def destroy(self, name):
-        for process in processes(f"{self.directory}/{name}"):
-            send_signal(process.pid, signal.SIGKILL)
-        self.agents[name].wait(PATIENCE_SECONDS)
-        shutil.rmtree(self.directory / name, ignore_errors=True)
-
+class Site(Nodes):
     def write_outputs(self):
         script = "mkdir out; echo one >out/a; echo two >b; chmod +x b; echo scratch >c"
         self.reeve("submit", "--id=made", "--wait", "--constraint=node=n1", "--output=out/a", "--output=b", "--", "sh", "-c", script)
@@ -58,10 +25,8 @@ class Nodes(Cluster):
 
 @pytest.fixture
 def cluster():
-    cluster = Nodes()
+    cluster = Site()
     yield cluster
-    for name in cluster.agents:
-        cluster.destroy(name)
     cluster.close()
 
 
@@ -90,7 +55,7 @@ def test_outputs_and_uploads_move_from_node_to_node(cluster):
     cluster.add("n1")
     cluster.reeve("get", "made", "--to=second")
     files = {path.name: path for path in (cluster.directory / "second").rglob("*") if path.is_file()}
-    assert {name: path.read_text() for name, path in files.items()} == {"a": "one\n", "b": "two\n"}
+    assert {name: path.read_text() for name, path in files.items()} == {"a": "one\n", "b": "two\n", "c": "scratch\n"}
     assert files["b"].stat().st_mode & 0o100
     assert cluster.reeve("run", "--input=made:out/a", "--input=made:b", "--", "cat", "out/a", "b") == "one\ntwo\n"
     cluster.check_upload()
@@ -104,7 +69,7 @@ def test_a_dead_node_is_removed_with_a_warning(cluster):
     cluster.destroy("n1")
     removal = cluster.try_reeve("nodes", "remove", "n1")
     assert removal.stdout == "removed node n1\n"
-    assert "the outputs and uploads that only it has" in removal.stderr and "are lost" in removal.stderr
+    assert "the files that only it has" in removal.stderr and "are lost" in removal.stderr
 
 
 def test_an_upload_survives_the_loss_of_both_its_nodes_in_turn(cluster):

@@ -28,7 +28,7 @@ class Laboratory(Cluster):
     def add_node(self, name):
         invitation = re.search(r"--join (\S+)", self.reeve("nodes", "invite")).group(1)
         options = ["--name", name, "--data", f"{self.directory}/{name}", "--cpus", "2", "--memory", "2GiB", "--allow-root"]
-        self.start(name, "reeve", "agent", *options, REEVE_JOIN=invitation)
+        self.start(name, "reeve", "agent", *options, "--same-disk=first,second", REEVE_JOIN=invitation)
         wait_for(f"{name} has joined", lambda: name in self.reeve("nodes", "-o", "name").split())
 
     def submit(self, *options):

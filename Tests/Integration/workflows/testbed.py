@@ -78,6 +78,8 @@ class Testbed(support.Cluster):
     def start_doomed_node(self):
         self.doomed, rack = f"doomed-{len(self.lost_nodes)}", f"rack-{len(self.lost_nodes) % 2}"
         options = ["--name", self.doomed, "--rack", rack, "--data", self.directory / self.doomed, "--attribute", "doomed=yes"]
+        # Otherwise a second copy would spare most stories their loss.
+        options += ["--same-disk", "node-0,node-1,holder-0,holder-1"]
         self.agent = self.start(self.doomed, self.program, "agent", "--allow-root", *options, *NODE_OPTIONS)
         self.wait_for_nodes()
 

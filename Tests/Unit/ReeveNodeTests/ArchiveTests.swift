@@ -60,6 +60,71 @@ import Testing
     return String(decoding: try log.read(.stdout, at: location, from: 0, atMost: 100).bytes, as: UTF8.self)
   }
 
+  private func attempt(_ number: UInt64, of job: String = "job", hasFailed: Bool = false) -> ArchivedAttempt {
+    ArchivedAttempt(AttemptID(number), of: job, hasFailed: hasFailed)
+  }
+
+  @Test func `it lists the outputs and sandboxes of open and closed groups`() async throws {
+    try await run { fixture in
+      let archive = try fixture.open()
+      var pool = try fixture.node.pool(archive)
+      try run(1, "short", in: &pool, fixture)
+      try run(2, String(repeating: "long", count: 2_000), file: "result", hasFailed: true, in: &pool, fixture)
+      archive.closeGroups(after: .zero)
+      try run(3, "", in: &pool, fixture)
+      try run(4, "", file: "result", of: "other/t", in: &pool, fixture)
+      let failed = attempt(2, hasFailed: true)
+      let ofJob: Set<KeptItem> = [.output(attempt(1)), .output(failed), .sandbox(failed)]
+      #expect(try archive.items(of: [JobID("job")]) == ofJob)
+      #expect(try archive.items() == ofJob.union([.sandbox(attempt(4, of: "other"))]))
+    }
+  }
+
+  @Test func `a copy from another node keeps its gaps, and an empty one is known`() async throws {
+    try await run { fixture in
+      let archive = try fixture.open()
+      let directory = fixture.node.directory
+      var cut = IncomingAttempt(attempt(1), isSandbox: false, in: "\(directory)/cut", of: nil)
+      let stream = TaskFile(path: "stdout", kind: .file, size: (8 << 20) + 4)
+      try cut.write(Array("tail".utf8), at: 8 << 20, to: stream)
+      let silent = IncomingAttempt(attempt(2), isSandbox: false, in: "\(directory)/silent", of: nil)
+      try archive.adopt([cut, silent])
+      let piece = try OutputLog(directory: directory, archive: archive)
+        .read(.stdout, at: .kept(task: "job/t", attempt: AttemptID(1)), from: 0, atMost: 100)
+      #expect(piece == OutputLog.Piece(offset: 8 << 20, bytes: Array("tail".utf8)))
+      #expect(archive.has(.output(attempt(2))) && !archive.has(.output(attempt(3))))
+    }
+  }
+
+  @Test(arguments: ["../planted", "link/planted", "link", "/planted"])
+  func `a sandbox from another node can't write outside of its directory`(path: String) async throws {
+    try await run { fixture in
+      let directory = fixture.node.directory
+      var sandbox = IncomingAttempt(attempt(1), isSandbox: true, in: "\(directory)/incoming", of: nil)
+      let target = path == "link" ? "\(directory)/planted" : directory
+      try sandbox.write([], at: 0, to: TaskFile(path: "link", kind: .link, target: target))
+      #expect(throws: DataError.self) {
+        try sandbox.write([1], at: 0, to: TaskFile(path: path, kind: .file, size: 1))
+      }
+      #expect(!FileManager.default.fileExists(atPath: "\(directory)/planted"))
+    }
+  }
+
+  @Test func `a restarted agent knows the partners of its items`() async throws {
+    try await run { fixture in
+      let name = try DataName(set: "job", path: "a b").bound(to: AttemptID(1))
+      let items: [KeptItem] = [.output(attempt(1)), .silence(attempt(2, hasFailed: true)), .data(name)]
+      let earlier = PartnerLedger(directory: fixture.node.directory)
+      earlier.record(items + items + [.sandbox(attempt(1))], on: 7)
+      earlier.record([.output(attempt(3))], on: .max)
+      let ledger = PartnerLedger(directory: fixture.node.directory)
+      #expect(ledger.partners == [7, .max])
+      ledger.compact(without: [.output(attempt(3))])
+      let singles = ledger.remove(7)
+      #expect(singles.count == 3 && Set(singles) == Set(items) && ledger.partners.isEmpty)
+    }
+  }
+
   @Test func `a thousand attempts that print a line leave a single file`() async throws {
     try await run { fixture in
       let archive = try fixture.open()

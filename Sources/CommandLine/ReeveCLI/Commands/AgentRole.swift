@@ -105,6 +105,10 @@ struct AgentRole: Command {
   var supervisor: String?
 
   @OptionGroup var ownData: DataOptions
+  @Option(
+    help: ArgumentHelp("Nodes on the same disk, which get no copies (repeatable)", valueName: "node,...")
+  )
+  var sameDisk: [String] = []
   @OptionGroup var storage: StorageOption
   @OptionGroup var buckets: BucketOptions
   @OptionGroup var limits: LimitOptions
@@ -179,6 +183,7 @@ struct AgentRole: Command {
     if let count = limits.userProcesses { options.userProcesses = count }
     options.isolatesGPUs = !limits.noGpuIsolation
     options.storage = storage.url
+    options.sameDisk = sameDisk.flatMap { $0.split(separator: ",").map(String.init) }
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options
     options.onReady = { Readiness.report() }

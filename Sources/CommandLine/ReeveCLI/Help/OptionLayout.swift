@@ -53,7 +53,7 @@ struct OptionLayout {
         "limits user-processes run-as allow-root private-tmp no-gpu-isolation keep-output keep-finished"
       ),
       ("Around each task", "prolog epilog hook-timeout"),
-      ("Data", "storage share cache checkpoints allow-input"),
+      ("Data", "storage share cache same-disk checkpoints allow-input"),
       ("Containers", "driver fetch-timeout keep-images image-cache"),
       ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),
       ("Monitoring", "log-format metrics health-check health-interval health-timeout min-free-disk"),

@@ -140,6 +140,7 @@ struct LocalCluster: Sendable {
     if !agent.contains("--checkpoints"), !agent.contains("--storage") {
       agent += ["--checkpoints", directory.checkpoints]
     }
+    if nodes > 1 { agent += ["--same-disk", (0..<nodes).map { "node-\($0)" }.joined(separator: ",")] }
     for node in 0..<nodes {
       let nodeArguments =
         [

@@ -35,7 +35,7 @@ extension MasterRuntime {
   }
 
   /// Identifies the disks of the real nodes that aren't lost.
-  private func nodeDisks() async -> Set<UInt64> {
+  func nodeDisks() async -> Set<UInt64> {
     await loop.read { core, _ in
       let nodes = core.state.registry.nodes.lazy.filter { !$0.isVirtual && !$0.isLost && !$0.isForgotten }
       return Set(nodes.map { $0.incarnation }.filter { $0 != 0 })
@@ -61,9 +61,10 @@ extension MasterRuntime {
     let query = Query.fileNeeds(lacking.keys.map { JobID($0.name.set) }, withInputs: true)
     guard case .fileNeeds(let needs) = await answer(query) else { return false }
     let neededSets = Set(needs.inputs)
+    let disks = await nodeDisks()
     for (upload, holders) in lacking where neededSets.contains(JobID(upload.name.set)) {
       let keepers = holders.filter { !$0.isCopy }.map(\.node.name)
-      let others = views.filter { !keepers.contains($0.status.name) }.keepers(ofBytes: upload.size)
+      let others = views.filter { !keepers.contains($0.status.name) }.keepers(ofBytes: upload.size, on: disks)
       let count = UserCall.uploadCopyCount - keepers.count
       // Repeated checks try other sources, in case a keeper can't reach one.
       guard let source = holders.randomElement()?.node else { continue }

@@ -8,7 +8,7 @@ import ReeveRuntime
 import ReeveWire
 import SwiftProtobuf
 
-/// Removes a node after its outputs and uploads have moved elsewhere. Each step can be repeated.
+/// Removes a node after its files have moved elsewhere. Each step can be repeated.
 struct NodeRemoval {
   let name: String
   let call: UserCall
@@ -33,11 +33,11 @@ struct NodeRemoval {
       response.warnings = ["node \(name.quoted) doesn't answer, so \(loss) are lost"]
     } else if keepsFiles {
       // The first copy comes before the stop, so that a rejection usually leaves the tasks running.
-      let keeper = try await moveFiles(preferring: nil)?.keeper
+      let keeper = try await moveFiles(preferring: nil)?.keepers.first
       stoppedCount = try await stopTasks()
       if let move = try await moveFiles(preferring: keeper) {
         response.movedFileCount = Int64(move.count)
-        response.movedTo = move.keeper
+        response.movedTo = move.keepers.joined(separator: ", ")
       }
     }
     response.runningTaskCount = Int64(max(stoppedCount, try await call.perform(.removeNode(name))))
@@ -73,30 +73,27 @@ struct NodeRemoval {
     return count
   }
 
-  /// Copies the node's files to the object storage, or else its originals to another node.
-  /// - Returns: `nil` if no other node was needed.
-  private func moveFiles(preferring lastKeeper: String?) async throws -> (count: Int, keeper: String)? {
+  /// Copies the node's files to the object storage, or else to other nodes.
+  /// - Returns: The number of its outputs and uploads, and the nodes that have them. `nil`: no other node was needed.
+  private func moveFiles(preferring lastKeeper: String?) async throws -> (count: Int, keepers: [String])? {
     let nodes = try await call.fetchNodes()
     guard let node = nodes.first(where: { $0.status.name == name })?.status else { return nil }
     if await saveToStorage() { return nil }
     guard let files = try? await runtime.nodes.listData(.with { $0.originals = true }, on: name) else {
       throw rejection(losing: Self.describeUnlistedFiles(of: node), "it doesn't answer", "try again")
     }
-    guard !files.isEmpty else { return nil }
     let bytes = files.reduce(0) { $0 + $1.item.size }
     let others = nodes.filter { $0.status.name != name }
+    let disks = await runtime.nodeDisks()
     // The last keeper has most of the files already.
-    let candidates = others.filter { $0.status.name == lastKeeper }.keepers(ofBytes: 0)
-    let loss = "\(Self.describe(files.map(\.item.name))) (\(Amounts.size(bytes)))"
-    guard let keeper = candidates.first ?? others.keepers(ofBytes: bytes).first else {
-      let problem = "no healthy node outside of pools has twice that space free"
-      throw rejection(losing: loss, problem, "add a node or free some space")
-    }
-    do { try await runtime.nodes.copyData(from: node, to: keeper) } catch {
+    let candidates = others.filter { $0.status.name == lastKeeper }.keepers(ofBytes: 0, on: disks)
+    let keeper = candidates.first ?? others.keepers(ofBytes: bytes, on: disks).first
+    do { return (files.count, try await runtime.nodes.copyData(from: node, to: keeper)) } catch {
+      let data = files.isEmpty ? "" : "\(Self.describe(files.map(\.item.name))) (\(Amounts.size(bytes))) and "
       let reason = (error as? RPCError)?.message ?? "\(error)"
-      throw rejection(losing: loss, "the copy to node \(keeper.name.quoted) failed: \(reason)", "try again")
+      let remedy = keeper == nil ? "add a node outside of pools or free some space" : "try again"
+      throw rejection(losing: "\(data)the logs, files and checkpoints that only it has", reason, remedy)
     }
-    return (files.count, keeper.name)
   }
 
   /// - Returns: Whether the object storage has all files of the node.
@@ -110,7 +107,7 @@ struct NodeRemoval {
   private static func describeUnlistedFiles(of node: NodeStatus) -> String {
     let bytes = node.data.bytes - node.data.cachedBytes
     let size = bytes > 0 ? " (\(Amounts.size(bytes)) at its last report)" : ""
-    return "the outputs and uploads that only it has\(size)"
+    return "the files that only it has\(size)"
   }
 
   private static func describe(_ names: [DataName]) -> String {

@@ -23,31 +23,19 @@ extension NodeTunnels {
     }
   }
 
-  /// Lets a keeper fetch files from a node, and keep them like its own. Without names, these are all originals.
-  func copyData(_ names: [DataName] = [], from source: NodeStatus, to keeper: NodeStatus) async throws {
+  /// Lets a keeper fetch data from a node, and keep it like its own. Without names, the node hands over all its files.
+  /// - Returns: The nodes that have the data now.
+  /// - Throws: `RPCError` if some files have no copy.
+  @discardableResult func copyData(_ names: [DataName] = [], from source: NodeStatus, to keeper: NodeStatus?)
+    async throws -> [String]
+  {
     var request = Reeve_V1_SaveFilesRequest()
-    request.address = source.address
-    request.keeper = keeper.address
+    request.keeper = keeper?.address ?? ""
     request.names = names.map(\.description)
-    _ = try await call(source.name) { [request] in try await $0.saveFiles(request, options: callOptions) }
-  }
-}
-
-extension [NodeView] {
-  /// The nodes that can keep files of this size, the best first.
-  ///
-  /// Machines of pools don't count, because they stop when they are idle. A keeper needs twice the space, so
-  /// that the files don't fill its disk.
-  func keepers(ofBytes bytes: Int64) -> [NodeStatus] {
-    func rank(_ node: NodeView) -> (Int, Int64) { (node.drain == nil ? 1 : 0, node.status.diskFree) }
-    let suitable = filter { node in
-      node.status.state == .up && node.status.health.isHealthy && bytes <= node.status.diskFree / 2
-        && !node.status.attributes.contains { $0.name == MachinePool.attribute }
+    let reply = try await call(source.name) { [request] in
+      try await $0.saveFiles(request, options: callOptions)
     }
-    return suitable.sorted { rank($0) > rank($1) }.map(\.status)
+    guard reply.problem.isEmpty else { throw RPCError(code: .failedPrecondition, message: reply.problem) }
+    return reply.keepers
   }
-}
-
-extension NodeStatus {
-  fileprivate var diskFree: Int64 { usage?.diskFree ?? .max }
 }

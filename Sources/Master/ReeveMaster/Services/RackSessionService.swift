@@ -188,7 +188,7 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     return answer
   }
 
-  private func check(_ bytes: Data, of node: String) throws {
+  func check(_ bytes: Data, of node: String) throws {
     let cluster = ClusterID(bytes: bytes)
     guard cluster == runtime.cluster else {
       throw RPCError(

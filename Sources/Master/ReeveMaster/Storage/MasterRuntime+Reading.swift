@@ -10,8 +10,8 @@ import ReeveWire
 extension MasterRuntime {
   typealias ChunkHandler = @concurrent @Sendable (Reeve_V1_LogChunk) async throws -> Void
 
-  /// Reads from the node of an attempt. If that is gone or lacks the files, the object storage answers,
-  /// or the node to which the outputs have moved.
+  /// Reads from the node of an attempt. If that doesn't answer or lacks the files, the object storage answers,
+  /// or a node with a copy.
   /// - Parameters:
   ///   - request: The request for the agent.
   ///   - node: The name of the node.
@@ -22,9 +22,7 @@ extension MasterRuntime {
     on node: String,
     _ handle: @escaping ChunkHandler
   ) async throws {
-    guard storage != nil || request.hasFiles, request.endedMicros != 0 else {
-      return try await read(request, on: node, handle)
-    }
+    guard request.endedMicros != 0 else { return try await read(request, on: node, handle) }
     var first = request
     first.mayBeStored = true
     let hasAnswered = LatestValue<Bool>()
@@ -37,7 +35,10 @@ extension MasterRuntime {
     } catch {
       isUp = (error as? RPCError)?.code == .notFound
       guard hasAnswered.value == nil else { throw error }
-      if !isUp, await !isGone(node: node) { throw error }
+      if !isUp, await !isGone(node: node) {
+        guard let keeper = await findCopy(for: request, except: node) else { throw error }
+        return try await read(request, on: keeper, handle)
+      }
     }
     var code = RPCError.Code.notFound
     var reason = "the object storage has no copy. It was deleted, has expired, or was never made"
@@ -54,8 +55,13 @@ extension MasterRuntime {
       code = .failedPrecondition
       reason = "the object storage can't be read: \(error)"
     }
-    if hasAnswered.value == nil, let moved = await findMovedOutputs(for: request) {
-      return try await read(moved.request, on: moved.node, handle)
+    if hasAnswered.value == nil {
+      if let keeper = await findCopy(for: request, except: node) {
+        return try await read(request, on: keeper, handle)
+      }
+      if let outputs = await findOutputs(for: request) {
+        return try await read(outputs.request, on: outputs.node, handle)
+      }
     }
     // The agent knows best whether the attempt has left nothing, or why its files were removed.
     if isUp || storage == nil, hasAnswered.value == nil { return try await read(request, on: node, handle) }

@@ -22,7 +22,6 @@ extension MasterRuntime {
   /// Starts the call, and posts exactly one answer later.
   func saveFiles(_ saveRequest: FileSaveRequest) {
     var request = Reeve_V1_SaveFilesRequest()
-    request.address = saveRequest.address
     request.keeper = saveRequest.keeper ?? ""
     var options = callOptions
     if let storage {

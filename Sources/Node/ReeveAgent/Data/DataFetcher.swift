@@ -13,11 +13,13 @@ import Synchronization
 struct DataFetcher: Sendable {
   let store: DataStore
   let membership: AgentMembership
-  /// `nil`: the agent has no object storage.
-  let saver: FileSaver?
+  let keeping: any FileKeeping
   let log: Logger
   let post: @Sendable (AgentEvent) -> Void
   let activity = FetchActivity()
+
+  /// `nil`: the agent has no object storage.
+  var saver: FileSaver? { keeping as? FileSaver }
 
   /// - Returns: the result for the core.
   @concurrent func fetch(_ item: DataItem, from address: String, for user: String) async -> AgentEvent {

@@ -34,7 +34,7 @@ final class TaskData: Sendable {
   ///   - attempts: The attempts that the supervisor knows.
   ///   - s3: The client for inputs in S3.
   ///   - membership: The node's identity, for calls to other agents and to masters.
-  ///   - saver: Copies data to the object storage. `nil`: the agent has none.
+  ///   - keeping: Gives published data a second place.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
   /// - Throws: An error of the file system.
@@ -45,7 +45,7 @@ final class TaskData: Sendable {
     of attempts: Set<AttemptID>,
     s3: S3Client,
     membership: AgentMembership,
-    saver: FileSaver?,
+    keeping: any FileKeeping,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
@@ -57,7 +57,7 @@ final class TaskData: Sendable {
       of: attempts
     )
     objects = ObjectFetcher(s3: s3, store: store, log: log, post: post)
-    fetcher = DataFetcher(store: store, membership: membership, saver: saver, log: log, post: post)
+    fetcher = DataFetcher(store: store, membership: membership, keeping: keeping, log: log, post: post)
     self.post = post
   }
 
@@ -202,7 +202,7 @@ final class TaskData: Sendable {
   /// Makes published files durable, and then known.
   private func announce(_ published: [HeldData]) throws(DataError) {
     try store.sync(published.map(\.item.name))
-    fetcher.saver?.add(published.map(\.item.name))
+    fetcher.keeping.add(published.map(\.item.name))
     post(.stored(published))
   }
 

@@ -24,7 +24,7 @@ extension NodeFilesService {
         if result.taken == archive.size { try store.sync([archive.item.name]) }
         return result
       }
-      if acceptedBytes == archive.size { sandboxes.saver?.add([archive.item.name]) }
+      if acceptedBytes == archive.size { sandboxes.keeping.add([archive.item.name]) }
       if let newData { post(.stored([newData])) }
       var reply = Reeve_V1_WriteInputReply()
       reply.taken = UInt64(acceptedBytes)

@@ -25,6 +25,8 @@ struct DiskUsageMonitor: Sendable {
   private static let shortestInterval = TimeSpan.milliseconds(20)
   /// A filling disk can't wait longer for the master.
   private static let answerTimeout = TimeSpan.seconds(1)
+  /// Nor can it wait longer for a node that takes its files.
+  private static let moveTimeout = Duration.seconds(10)
   private static let ownerCompactionInterval = Duration.seconds(3_600)
   /// The pause after a measurement, as a multiple of its duration. Measuring therefore takes at most a
   /// twentieth of a CPU.
@@ -110,6 +112,24 @@ struct DiskUsageMonitor: Sendable {
     return answer
   }
 
+  /// Lets other nodes take the files of jobs that this one is about to remove.
+  @concurrent private func moveAway(_ victims: [NodeDisk.Holding]) async {
+    let jobs = victims.compactMap { victim -> JobID? in
+      guard case .files(let files) = victim.item else { return nil }
+      switch files.content {
+      case .job(let job), .oldAttempts(let job, _): return job
+      case .input, .checkpoints, .images, .remains: return nil
+      }
+    }
+    guard !jobs.isEmpty, disk.sandboxes.saver == nil else { return }
+    await withTaskGroup(of: Void.self) { [copier = processes.live.copier] group in
+      group.addTask { _ = await copier.evacuate(Set(jobs), askingWithin: Self.answerTimeout) }
+      group.addTask { try? await Task.sleep(for: Self.moveTimeout) }
+      await group.next()
+      group.cancelAll()
+    }
+  }
+
   /// Removes the files that `DiskEviction` chooses.
   /// - Returns: the attempts to stop.
   @concurrent private func makeRoom() async -> [AttemptID] {
@@ -131,8 +151,10 @@ struct DiskUsageMonitor: Sendable {
       recentlyFree: disk.recentlyFree.value ?? sample.free,
       isShared: isShared
     )
+    let victims = eviction.victims
+    await moveAway(victims)
     var attempts: [AttemptID] = []
-    for victim in eviction.victims {
+    for victim in victims {
       switch victim.item {
       case .attempt(let attempt, let tag):
         disk.recordVictim(attempt, tag, victim.use, sample)

@@ -13,6 +13,8 @@ final class InterruptionWatch: Sendable {
     /// The core has no attempt left, and waits for the last copies.
     var isHandingOver = false
     var isHandedOver = false
+    /// Whether the logs, results and sandboxes are on other nodes, as far as any node can take them.
+    var isEvacuated = false
     /// Whether the last question to the metadata service has failed.
     var isServiceFailing = false
   }
@@ -30,10 +32,7 @@ final class InterruptionWatch: Sendable {
   private let checkpoints: TaskCheckpoints
   private let copies: CheckpointCopies?
   private let saver: FileSaver?
-  /// The node's data, if the master may ask for its transfer to another node. It does so for nodes of pools.
-  private let transferableStore: DataStore?
-  /// The number of such transfers that are under way.
-  private let activeTransferCount = Mutex(0)
+  private let copier: KeeperCopier
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
@@ -43,8 +42,6 @@ final class InterruptionWatch: Sendable {
   private static let copyPauses = (done: Duration.milliseconds(100), failed: Duration.seconds(1))
   /// The time for the last report to leave.
   private static let reportWait = Duration.milliseconds(100)
-  /// The time for the master to ask for a transfer of data. It looks at its nodes once a second.
-  private static let requestWait = Duration.seconds(3)
   /// The agent ends its supervisor this long before the deadline, because it may be killed then.
   private static let exitTime = TimeSpan.milliseconds(500)
 
@@ -54,7 +51,7 @@ final class InterruptionWatch: Sendable {
     _ checkpoints: TaskCheckpoints,
     _ copies: CheckpointCopies?,
     _ saver: FileSaver?,
-    _ store: DataStore,
+    _ copier: KeeperCopier,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
@@ -68,13 +65,14 @@ final class InterruptionWatch: Sendable {
     self.checkpoints = checkpoints
     self.copies = copies
     self.saver = saver
-    let isOfPool = options.membership.attributes.contains { $0.name == MachinePool.attribute }
-    transferableStore = isOfPool && saver == nil ? store : nil
+    self.copier = copier
     self.log = log
     self.post = post
   }
 
   // MARK: Notices
+
+  var hasNotice: Bool { state.withLock { $0.notice != nil } }
 
   /// Continues the interruption that an earlier agent has begun.
   func recover() {
@@ -178,7 +176,11 @@ final class InterruptionWatch: Sendable {
         if isDone, !state.isHandedOver { post(.handedOver) }
         state.isHandedOver = isDone
       }
-      do { try await Task.sleep(for: isDone ? Self.copyPauses.done : Self.copyPauses.failed) } catch {
+      // Waiting tasks need only the checkpoints, so the other files follow the answer to the core.
+      let isEvacuated = isLast ? await evacuate() : true
+      do {
+        try await Task.sleep(for: isDone && isEvacuated ? Self.copyPauses.done : Self.copyPauses.failed)
+      } catch {
         return
       }
     }
@@ -192,11 +194,20 @@ final class InterruptionWatch: Sendable {
     return await copies?.handOver(except: checkpoints.tasksBeingCopied) ?? true
   }
 
-  /// Keeps an interrupted agent from exiting while it transfers its data to another node.
-  func delayExit(during transfer: () async throws -> Void) async rethrows {
-    activeTransferCount.withLock { $0 += 1 }
-    defer { activeTransferCount.withLock { $0 -= 1 } }
-    try await transfer()
+  /// Moves the logs, results and sandboxes to other nodes, unless an object storage gets them.
+  /// - Returns: Whether another try would be useless.
+  private func evacuate() async -> Bool {
+    if state.withLock({ $0.isEvacuated }) { return true }
+    var problem = ""
+    if saver == nil {
+      problem = await withTaskExecutorPreference(FileThreads.shared) { await copier.evacuate().problem }
+    }
+    if !problem.isEmpty {
+      log.warning("logs and files of tasks not moved", metadata: ["reason": "\(problem)"])
+    }
+    let isEvacuated = problem.isEmpty || !copier.hasKeepers
+    state.withLock { $0.isEvacuated = isEvacuated && $0.isHandingOver }
+    return isEvacuated
   }
 
   // MARK: The agent's end
@@ -237,14 +248,9 @@ final class InterruptionWatch: Sendable {
   private func awaitHandOver() async -> Bool {
     var completeSince: ContinuousClock.Instant?
     while state.withLock({ $0.notice?.timeLeft ?? .zero }) > Self.exitTime {
-      let isComplete =
-        state.withLock { $0.isHandedOver } && supervision.areResultsStored
-        && activeTransferCount.withLock { $0 == 0 }
+      let isComplete = state.withLock { $0.isHandedOver && $0.isEvacuated } && supervision.areResultsStored
       completeSince = isComplete ? completeSince ?? .now : nil
-      if let completeSince {
-        let wait = transferableStore?.originals.isEmpty == false ? Self.requestWait : Self.reportWait
-        if .now - completeSince >= wait { return true }
-      }
+      if let completeSince, .now - completeSince >= Self.reportWait { return true }
       do { try await Task.sleep(for: Self.reportWait) } catch { break }
     }
     return false

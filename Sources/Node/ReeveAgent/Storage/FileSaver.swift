@@ -11,7 +11,7 @@ import Synchronization
 ///
 /// Data is copied at once, because other tasks depend on it. Attempts are collected for a while, so that
 /// those of a job need only a few requests.
-final class FileSaver: Sendable {
+final class FileSaver: FileKeeping {
   private struct State {
     /// The pass that is under way, with the jobs that it copies.
     var pass: (task: Task<Void, Never>, jobs: Set<JobID>, since: ContinuousClock.Instant)?
@@ -52,10 +52,10 @@ final class FileSaver: Sendable {
   /// `nil`: the node hasn't met a master yet, and has no files.
   var storage: JobStorage? { fence.cluster.map { JobStorage(location, of: "\($0)", with: s3) } }
 
-  /// Notes an attempt whose files are in the archive. The master must not hear of its end earlier.
-  func add(_ attempt: ArchivedAttempt, ended: WallTime) { unsavedFiles.add(.attempt(attempt, ended)) }
+  func add(_ attempt: ArchivedAttempt, ended: WallTime, isSilent: Bool) {
+    unsavedFiles.add(.attempt(attempt, ended))
+  }
 
-  /// Notes files of the node's store.
   func add(_ names: [DataName]) {
     for name in names { unsavedFiles.add(.data(name)) }
     passRequests.post(false)
@@ -83,7 +83,6 @@ final class FileSaver: Sendable {
     }
   }
 
-  /// Stops copying the files of a job, so that the master can delete them from the storage.
   @concurrent func forget(_ job: JobID) async {
     unsavedFiles.remove { $0.item.job == job }
     guard let pass = state.withLock({ $0.pass }), pass.jobs.contains(job) else { return }

@@ -15,6 +15,7 @@ struct RunningTasks: Sendable {
   let checkpoints: TaskCheckpoints
   /// The copies on other nodes. `nil`: all nodes share one store for checkpoints.
   let secondCopies: SecondCopies?
+  let copier: KeeperCopier
   let requestHandler: TaskRequestHandler
   let resizing: ResizeRequests
   let supervision: SupervisorWatch
@@ -33,6 +34,7 @@ struct RunningTasks: Sendable {
   ///   - data: Publishes files of running tasks.
   ///   - sandboxes: The sandboxes of the tasks.
   ///   - inputs: The standard input of the tasks.
+  ///   - copier: Copies their logs and results to other nodes.
   ///   - fence: Contains the ID of the cluster.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
@@ -45,6 +47,7 @@ struct RunningTasks: Sendable {
     _ data: TaskData,
     _ sandboxes: Sandboxes,
     _ inputs: TaskInputs,
+    _ copier: KeeperCopier,
     fence: FencingRecord,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
@@ -55,6 +58,7 @@ struct RunningTasks: Sendable {
     self.supervision = supervision
     limiter = MemoryLimiter(options, byKernel: supervision.limitsMemory, supervisor, self.running, log: log)
     self.inputs = inputs
+    self.copier = copier
     let tags = self.running
     let driverFiles = try DriverDirectory(in: options.data)
     usageSampler = UsageSampler(
@@ -80,7 +84,7 @@ struct RunningTasks: Sendable {
       checkpoints,
       copies,
       sandboxes.saver,
-      data.store,
+      copier,
       log: log,
       post: post
     )
@@ -100,7 +104,7 @@ struct RunningTasks: Sendable {
     )
   }
 
-  /// Measures usage, serves requests of tasks and deletes old checkpoints, until the agent ends.
+  /// Measures usage, serves requests of tasks, copies their results and deletes old checkpoints, until the agent ends.
   /// - Parameters:
   ///   - directories: The directories that get a socket for tasks.
   ///   - log: The agent's log.
@@ -112,6 +116,7 @@ struct RunningTasks: Sendable {
       group.addTask { await resizing.runUntilCancelled() }
       group.addTask { await interruptions.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
+      group.addTask(executorPreference: FileThreads.shared) { await copier.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await secondCopies?.nodes.sweep() }
     }
   }

@@ -141,12 +141,24 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     context: ServerContext
   ) async throws -> Reeve_V1_SaveFilesReply { Reeve_V1_SaveFilesReply() }
 
-  @concurrent func keepData(
-    request: Reeve_V1_KeepDataRequest,
+  @concurrent func keepFiles(
+    request: Reeve_V1_KeepFilesRequest,
     context: ServerContext
-  ) async throws -> Reeve_V1_KeepDataReply {
-    throw RPCError(code: .failedPrecondition, message: "virtual nodes keep no data")
+  ) async throws -> Reeve_V1_KeepFilesReply {
+    throw RPCError(code: .failedPrecondition, message: "virtual nodes keep no files")
   }
+
+  @concurrent func readAttempts(
+    request: Reeve_V1_ReadAttemptsRequest,
+    response: RPCWriter<Reeve_V1_AttemptParts>,
+    context: ServerContext
+  ) async throws {}
+
+  @concurrent func listAttempts(
+    request: Reeve_V1_ListAttemptsRequest,
+    response: RPCWriter<Reeve_V1_ListAttemptsReply>,
+    context: ServerContext
+  ) async throws {}
 
   @concurrent func resize(
     request: Reeve_V1_ResizeRequest,

@@ -92,6 +92,31 @@ extension AttemptArchive {
     }
   }
 
+  /// Stores complete copies from another node, and blocks until they are durable.
+  /// - Throws: if the disk refuses. Some attempts may be stored then.
+  package func adopt(_ copies: [IncomingAttempt]) throws(FileError) {
+    // After a power cut, the archive must not have a name without its content.
+    try GroupSync.shared.sync(copies.flatMap { copy in copy.paths.map { "\(copy.directory)/\($0)" } })
+    for copy in copies { try state.withLock { state throws(FileError) in try adopt(copy, &state) } }
+    try sync(copies.map(\.attempt))
+  }
+
+  private func adopt(_ copy: IncomingAttempt, _ state: inout State) throws(FileError) {
+    let job = Self.jobDirectoryName(of: copy.attempt.task)
+    let group = try openGroup(hasFailed: copy.attempt.hasFailed, in: &state)
+    let target = "\(group)/files/\(job)/\(copy.attempt.id)"
+    guard !copy.isSandbox else {
+      try Files.makeDirectory(copy.directory)
+      return try move(copy.directory, to: target)
+    }
+    for stream in OutputLog.Stream.allCases where copy.paths.contains(stream.rawValue) {
+      try move("\(copy.directory)/\(stream)", to: "\(target).\(stream)")
+    }
+    // Even an empty record is stored, because it shows that the attempt has printed nothing.
+    let streams = OutputLog.Stream.allCases.map { copy.shortStreams[$0] ?? [] }
+    try append(OutputPack.record(of: copy.attempt.id, streams), to: "\(group)/output/\(job)", &state)
+  }
+
   /// Takes a whole slot that an attempt has damaged. `move` moves it to the given path.
   func takeSlot(of attempt: ArchivedAttempt, _ move: (String) throws -> Void) throws {
     let name = "files/\(Self.jobDirectoryName(of: attempt.task))/\(attempt.id).slot"

@@ -32,6 +32,7 @@ enum OutputPack {
     private var lastRecordEnd: UInt64 = 0
 
     var count: Int { offsets.count }
+    var attempts: [AttemptID] { Array(offsets.keys) }
 
     /// Adds the records that were appended since the last call.
     mutating func update(from file: Int32) {

@@ -15,7 +15,7 @@ package final class UnsavedFiles: Sendable {
     /// The job. For an upload, its data set.
     package var job: JobID {
       switch self {
-      case .attempt(let attempt, _): JobID(String(attempt.task.prefix { $0 != "/" }))
+      case .attempt(let attempt, _): attempt.job
       case .data(let name): JobID(name.set)
       }
     }

@@ -46,6 +46,19 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "FindKeepers" metadata.
+        package enum FindKeepers: Sendable {
+            /// Request type for "FindKeepers".
+            package typealias Input = Reeve_V1_FindKeepersRequest
+            /// Response type for "FindKeepers".
+            package typealias Output = Reeve_V1_FindKeepersReply
+            /// Descriptor for "FindKeepers".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "FindKeepers",
+                type: .unary
+            )
+        }
         /// Namespace for "LoginTask" metadata.
         package enum LoginTask: Sendable {
             /// Request type for "LoginTask".
@@ -167,6 +180,7 @@ package enum Reeve_V1_Directory: Sendable {
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             Locate.descriptor,
             FindHolders.descriptor,
+            FindKeepers.descriptor,
             LoginTask.descriptor,
             ReadSecrets.descriptor,
             AdmitResize.descriptor,
@@ -241,6 +255,24 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_FindHoldersRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindHoldersReply>
+
+        /// Handle the "FindKeepers" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_FindKeepersRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_FindKeepersReply` messages.
+        func findKeepers(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_FindKeepersRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindKeepersReply>
 
         /// Handle the "LoginTask" method.
         ///
@@ -453,6 +485,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindHoldersReply>
 
+        /// Handle the "FindKeepers" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindKeepersRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_FindKeepersReply` message.
+        func findKeepers(
+            request: GRPCCore.ServerRequest<Reeve_V1_FindKeepersRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindKeepersReply>
+
         /// Handle the "LoginTask" method.
         ///
         /// > Source IDL Documentation:
@@ -662,6 +712,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_FindHoldersReply
 
+        /// Handle the "FindKeepers" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_FindKeepersRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_FindKeepersReply` to respond with.
+        func findKeepers(
+            request: Reeve_V1_FindKeepersRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_FindKeepersReply
+
         /// Handle the "LoginTask" method.
         ///
         /// > Source IDL Documentation:
@@ -854,6 +922,17 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.FindKeepers.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindKeepersRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindKeepersReply>(),
+            handler: { request, context in
+                try await self.findKeepers(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Directory.Method.LoginTask.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LoginTaskRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LoginTaskReply>(),
@@ -974,6 +1053,17 @@ extension Reeve_V1_Directory.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindHoldersReply> {
         let response = try await self.findHolders(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func findKeepers(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_FindKeepersRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindKeepersReply> {
+        let response = try await self.findKeepers(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -1102,6 +1192,19 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindHoldersReply> {
         return GRPCCore.ServerResponse<Reeve_V1_FindHoldersReply>(
             message: try await self.findHolders(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func findKeepers(
+        request: GRPCCore.ServerRequest<Reeve_V1_FindKeepersRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindKeepersReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_FindKeepersReply>(
+            message: try await self.findKeepers(
                 request: request.message,
                 context: context
             ),
@@ -1288,6 +1391,29 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FindHoldersReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindHoldersReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "FindKeepers" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindKeepersRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_FindKeepersRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_FindKeepersReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func findKeepers<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_FindKeepersRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_FindKeepersRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FindKeepersReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindKeepersReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "LoginTask" method.
@@ -1579,6 +1705,40 @@ extension Reeve_V1_Directory {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_V1_Directory.Method.FindHolders.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "FindKeepers" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindKeepersRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_FindKeepersRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_FindKeepersReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func findKeepers<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_FindKeepersRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_FindKeepersRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FindKeepersReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindKeepersReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.FindKeepers.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1953,6 +2113,35 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
+    /// Call the "FindKeepers" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_FindKeepersRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findKeepers<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_FindKeepersRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindKeepersReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.findKeepers(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindKeepersRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindKeepersReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "LoginTask" method.
     ///
     /// > Source IDL Documentation:
@@ -2276,6 +2465,39 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.findHolders(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FindKeepers" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the nodes that should get the second copy of a node's results, and says which earlier ones are lost.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findKeepers<Result>(
+        _ message: Reeve_V1_FindKeepersRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindKeepersReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_FindKeepersRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.findKeepers(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -88,6 +88,62 @@ package nonisolated struct Reeve_V1_LocateReply: Sendable {
   fileprivate var _generation: Reeve_V1_Generation? = nil
 }
 
+package nonisolated struct Reeve_V1_FindKeepersRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the calling node
+  package var node: String = String()
+
+  package var cluster: Data = Data()
+
+  /// the incarnations of the nodes with which it has files in common
+  package var partners: [UInt64] = []
+
+  /// the nodes that share its disk
+  package var sameDisk: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_FindKeepersReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the best first, with each partner that can take files
+  package var keepers: [Reeve_V1_Keeper] = []
+
+  /// the partners whose disks are gone
+  package var lost: [UInt64] = []
+
+  /// until the next question
+  package var pauseMicros: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_Keeper: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of its agent
+  package var address: String = String()
+
+  /// its incarnation
+  package var disk: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Reeve_V1_FindHoldersRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -479,6 +535,126 @@ nonisolated extension Reeve_V1_LocateReply: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.cluster != rhs.cluster {return false}
     if lhs.ticket != rhs.ticket {return false}
     if lhs.alternatives != rhs.alternatives {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FindKeepersRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FindKeepersRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}cluster\0\u{1}partners\0\u{3}same_disk\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.cluster) }()
+      case 3: try { try decoder.decodeRepeatedFixed64Field(value: &self.partners) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.sameDisk) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.cluster.isEmpty {
+      try visitor.visitSingularBytesField(value: self.cluster, fieldNumber: 2)
+    }
+    if !self.partners.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.partners, fieldNumber: 3)
+    }
+    if !self.sameDisk.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.sameDisk, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FindKeepersRequest, rhs: Reeve_V1_FindKeepersRequest) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.cluster != rhs.cluster {return false}
+    if lhs.partners != rhs.partners {return false}
+    if lhs.sameDisk != rhs.sameDisk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FindKeepersReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FindKeepersReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keepers\0\u{1}lost\0\u{3}pause_micros\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.keepers) }()
+      case 2: try { try decoder.decodeRepeatedFixed64Field(value: &self.lost) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.pauseMicros) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.keepers.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.keepers, fieldNumber: 1)
+    }
+    if !self.lost.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.lost, fieldNumber: 2)
+    }
+    if self.pauseMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.pauseMicros, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FindKeepersReply, rhs: Reeve_V1_FindKeepersReply) -> Bool {
+    if lhs.keepers != rhs.keepers {return false}
+    if lhs.lost != rhs.lost {return false}
+    if lhs.pauseMicros != rhs.pauseMicros {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_Keeper: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Keeper"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{1}disk\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.disk) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 1)
+    }
+    if self.disk != 0 {
+      try visitor.visitSingularFixed64Field(value: self.disk, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_Keeper, rhs: Reeve_V1_Keeper) -> Bool {
+    if lhs.address != rhs.address {return false}
+    if lhs.disk != rhs.disk {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -421,17 +421,43 @@ package enum Reeve_V1_NodeFiles: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "KeepData" metadata.
-        package enum KeepData: Sendable {
-            /// Request type for "KeepData".
-            package typealias Input = Reeve_V1_KeepDataRequest
-            /// Response type for "KeepData".
-            package typealias Output = Reeve_V1_KeepDataReply
-            /// Descriptor for "KeepData".
+        /// Namespace for "KeepFiles" metadata.
+        package enum KeepFiles: Sendable {
+            /// Request type for "KeepFiles".
+            package typealias Input = Reeve_V1_KeepFilesRequest
+            /// Response type for "KeepFiles".
+            package typealias Output = Reeve_V1_KeepFilesReply
+            /// Descriptor for "KeepFiles".
             package static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
-                method: "KeepData",
+                method: "KeepFiles",
                 type: .unary
+            )
+        }
+        /// Namespace for "ReadAttempts" metadata.
+        package enum ReadAttempts: Sendable {
+            /// Request type for "ReadAttempts".
+            package typealias Input = Reeve_V1_ReadAttemptsRequest
+            /// Response type for "ReadAttempts".
+            package typealias Output = Reeve_V1_AttemptParts
+            /// Descriptor for "ReadAttempts".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
+                method: "ReadAttempts",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "ListAttempts" metadata.
+        package enum ListAttempts: Sendable {
+            /// Request type for "ListAttempts".
+            package typealias Input = Reeve_V1_ListAttemptsRequest
+            /// Response type for "ListAttempts".
+            package typealias Output = Reeve_V1_ListAttemptsReply
+            /// Descriptor for "ListAttempts".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
+                method: "ListAttempts",
+                type: .serverStreaming
             )
         }
         /// Namespace for "ListData" metadata.
@@ -469,7 +495,9 @@ package enum Reeve_V1_NodeFiles: Sendable {
             WriteInput.descriptor,
             DeleteFiles.descriptor,
             SaveFiles.descriptor,
-            KeepData.descriptor,
+            KeepFiles.descriptor,
+            ReadAttempts.descriptor,
+            ListAttempts.descriptor,
             ListData.descriptor,
             LinkData.descriptor
         ]
@@ -612,23 +640,59 @@ extension Reeve_V1_NodeFiles {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SaveFilesReply>
 
-        /// Handle the "KeepData" method.
+        /// Handle the "KeepFiles" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
         ///
         /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_KeepDataRequest` messages.
+        ///   - request: A streaming request of `Reeve_V1_KeepFilesRequest` messages.
         ///   - context: Context providing information about the RPC.
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_KeepDataReply` messages.
-        func keepData(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepDataRequest>,
+        /// - Returns: A streaming response of `Reeve_V1_KeepFilesReply` messages.
+        func keepFiles(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepFilesRequest>,
             context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepDataReply>
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepFilesReply>
+
+        /// Handle the "ReadAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends attempts that this agent is offering with KeepFiles.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_ReadAttemptsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_AttemptParts` messages.
+        func readAttempts(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_ReadAttemptsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AttemptParts>
+
+        /// Handle the "ListAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_ListAttemptsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_ListAttemptsReply` messages.
+        func listAttempts(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_ListAttemptsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListAttemptsReply>
 
         /// Handle the "ListData" method.
         ///
@@ -789,23 +853,59 @@ extension Reeve_V1_NodeFiles {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_SaveFilesReply>
 
-        /// Handle the "KeepData" method.
+        /// Handle the "KeepFiles" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
+        ///   - request: A request containing a single `Reeve_V1_KeepFilesRequest` message.
         ///   - context: Context providing information about the RPC.
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_KeepDataReply` message.
-        func keepData(
-            request: GRPCCore.ServerRequest<Reeve_V1_KeepDataRequest>,
+        /// - Returns: A response containing a single `Reeve_V1_KeepFilesReply` message.
+        func keepFiles(
+            request: GRPCCore.ServerRequest<Reeve_V1_KeepFilesRequest>,
             context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepDataReply>
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepFilesReply>
+
+        /// Handle the "ReadAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends attempts that this agent is offering with KeepFiles.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadAttemptsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_AttemptParts` messages.
+        func readAttempts(
+            request: GRPCCore.ServerRequest<Reeve_V1_ReadAttemptsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AttemptParts>
+
+        /// Handle the "ListAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ListAttemptsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_ListAttemptsReply` messages.
+        func listAttempts(
+            request: GRPCCore.ServerRequest<Reeve_V1_ListAttemptsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListAttemptsReply>
 
         /// Handle the "ListData" method.
         ///
@@ -966,23 +1066,61 @@ extension Reeve_V1_NodeFiles {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_SaveFilesReply
 
-        /// Handle the "KeepData" method.
+        /// Handle the "KeepFiles" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
         ///
         /// - Parameters:
-        ///   - request: A `Reeve_V1_KeepDataRequest` message.
+        ///   - request: A `Reeve_V1_KeepFilesRequest` message.
         ///   - context: Context providing information about the RPC.
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A `Reeve_V1_KeepDataReply` to respond with.
-        func keepData(
-            request: Reeve_V1_KeepDataRequest,
+        /// - Returns: A `Reeve_V1_KeepFilesReply` to respond with.
+        func keepFiles(
+            request: Reeve_V1_KeepFilesRequest,
             context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_KeepDataReply
+        ) async throws -> Reeve_V1_KeepFilesReply
+
+        /// Handle the "ReadAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends attempts that this agent is offering with KeepFiles.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_ReadAttemptsRequest` message.
+        ///   - response: A response stream of `Reeve_V1_AttemptParts` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func readAttempts(
+            request: Reeve_V1_ReadAttemptsRequest,
+            response: GRPCCore.RPCWriter<Reeve_V1_AttemptParts>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "ListAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_ListAttemptsRequest` message.
+        ///   - response: A response stream of `Reeve_V1_ListAttemptsReply` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func listAttempts(
+            request: Reeve_V1_ListAttemptsRequest,
+            response: GRPCCore.RPCWriter<Reeve_V1_ListAttemptsReply>,
+            context: GRPCCore.ServerContext
+        ) async throws
 
         /// Handle the "ListData" method.
         ///
@@ -1105,11 +1243,33 @@ extension Reeve_V1_NodeFiles.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
-            forMethod: Reeve_V1_NodeFiles.Method.KeepData.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepDataRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepDataReply>(),
+            forMethod: Reeve_V1_NodeFiles.Method.KeepFiles.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepFilesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepFilesReply>(),
             handler: { request, context in
-                try await self.keepData(
+                try await self.keepFiles(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.ReadAttempts.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ReadAttemptsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_AttemptParts>(),
+            handler: { request, context in
+                try await self.readAttempts(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.ListAttempts.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ListAttemptsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ListAttemptsReply>(),
+            handler: { request, context in
+                try await self.listAttempts(
                     request: request,
                     context: context
                 )
@@ -1220,15 +1380,37 @@ extension Reeve_V1_NodeFiles.ServiceProtocol {
         return GRPCCore.StreamingServerResponse(single: response)
     }
 
-    package func keepData(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepDataRequest>,
+    package func keepFiles(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepFilesRequest>,
         context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepDataReply> {
-        let response = try await self.keepData(
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepFilesReply> {
+        let response = try await self.keepFiles(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func readAttempts(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_ReadAttemptsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AttemptParts> {
+        let response = try await self.readAttempts(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func listAttempts(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_ListAttemptsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListAttemptsReply> {
+        let response = try await self.listAttempts(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
     }
 
     package func listData(
@@ -1356,16 +1538,50 @@ extension Reeve_V1_NodeFiles.SimpleServiceProtocol {
         )
     }
 
-    package func keepData(
-        request: GRPCCore.ServerRequest<Reeve_V1_KeepDataRequest>,
+    package func keepFiles(
+        request: GRPCCore.ServerRequest<Reeve_V1_KeepFilesRequest>,
         context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepDataReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_KeepDataReply>(
-            message: try await self.keepData(
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepFilesReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_KeepFilesReply>(
+            message: try await self.keepFiles(
                 request: request.message,
                 context: context
             ),
             metadata: [:]
+        )
+    }
+
+    package func readAttempts(
+        request: GRPCCore.ServerRequest<Reeve_V1_ReadAttemptsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AttemptParts> {
+        return GRPCCore.StreamingServerResponse<Reeve_V1_AttemptParts>(
+            metadata: [:],
+            producer: { writer in
+                try await self.readAttempts(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func listAttempts(
+        request: GRPCCore.ServerRequest<Reeve_V1_ListAttemptsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListAttemptsReply> {
+        return GRPCCore.StreamingServerResponse<Reeve_V1_ListAttemptsReply>(
+            metadata: [:],
+            producer: { writer in
+                try await self.listAttempts(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
         )
     }
 
@@ -1558,27 +1774,73 @@ extension Reeve_V1_NodeFiles {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_SaveFilesReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "KeepData" method.
+        /// Call the "KeepFiles" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_KeepDataRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_KeepDataReply` messages.
+        ///   - request: A request containing a single `Reeve_V1_KeepFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_KeepFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_KeepFilesReply` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        func keepData<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_KeepDataRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_KeepDataReply>,
+        func keepFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_KeepFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_KeepFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_KeepFilesReply>,
             options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepFilesReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ReadAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends attempts that this agent is offering with KeepFiles.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadAttemptsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ReadAttemptsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_AttemptParts` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func readAttempts<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ReadAttemptsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ReadAttemptsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_AttemptParts>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_AttemptParts>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ListAttemptsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ListAttemptsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ListAttemptsReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listAttempts<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ListAttemptsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ListAttemptsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ListAttemptsReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListAttemptsReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListData" method.
@@ -1866,33 +2128,97 @@ extension Reeve_V1_NodeFiles {
             )
         }
 
-        /// Call the "KeepData" method.
+        /// Call the "KeepFiles" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_KeepDataRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_KeepDataReply` messages.
+        ///   - request: A request containing a single `Reeve_V1_KeepFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_KeepFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_KeepFilesReply` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        package func keepData<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_KeepDataRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_KeepDataReply>,
+        package func keepFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_KeepFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_KeepFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_KeepFilesReply>,
             options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result = { response in
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepFilesReply>) async throws -> Result = { response in
                 try response.message
             }
         ) async throws -> Result where Result: Sendable {
             try await self.client.unary(
                 request: request,
-                descriptor: Reeve_V1_NodeFiles.Method.KeepData.descriptor,
+                descriptor: Reeve_V1_NodeFiles.Method.KeepFiles.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ReadAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends attempts that this agent is offering with KeepFiles.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadAttemptsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ReadAttemptsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_AttemptParts` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func readAttempts<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ReadAttemptsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ReadAttemptsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_AttemptParts>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_AttemptParts>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.ReadAttempts.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListAttempts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ListAttemptsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ListAttemptsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ListAttemptsReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listAttempts<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ListAttemptsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ListAttemptsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ListAttemptsReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListAttemptsReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.ListAttempts.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -2154,30 +2480,84 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
         )
     }
 
-    /// Call the "KeepData" method.
+    /// Call the "KeepFiles" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+    /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
     ///
     /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
+    ///   - request: A request containing a single `Reeve_V1_KeepFilesRequest` message.
     ///   - options: Options to apply to this RPC.
     ///   - handleResponse: A closure which handles the response and returns its result to
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    package func keepData<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>,
+    package func keepFiles<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_KeepFilesRequest>,
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result = { response in
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepFilesReply>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        try await self.keepData(
+        try await self.keepFiles(
             request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepDataRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepDataReply>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepFilesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepFilesReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ReadAttempts" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sends attempts that this agent is offering with KeepFiles.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_ReadAttemptsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func readAttempts<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_ReadAttemptsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_AttemptParts>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.readAttempts(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ReadAttemptsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_AttemptParts>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListAttempts" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_ListAttemptsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listAttempts<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_ListAttemptsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListAttemptsReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.listAttempts(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ListAttemptsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ListAttemptsReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2454,11 +2834,11 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
         )
     }
 
-    /// Call the "KeepData" method.
+    /// Call the "KeepFiles" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+    /// > Fetches files from another agent and keeps them like its own. Answers when they are durable.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2468,19 +2848,81 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    package func keepData<Result>(
-        _ message: Reeve_V1_KeepDataRequest,
+    package func keepFiles<Result>(
+        _ message: Reeve_V1_KeepFilesRequest,
         metadata: GRPCCore.Metadata = [:],
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result = { response in
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepFilesReply>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>(
+        let request = GRPCCore.ClientRequest<Reeve_V1_KeepFilesRequest>(
             message: message,
             metadata: metadata
         )
-        return try await self.keepData(
+        return try await self.keepFiles(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ReadAttempts" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sends attempts that this agent is offering with KeepFiles.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func readAttempts<Result>(
+        _ message: Reeve_V1_ReadAttemptsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_AttemptParts>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_ReadAttemptsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.readAttempts(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListAttempts" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the attempts of a job that have left something on this node, wherever they ran.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listAttempts<Result>(
+        _ message: Reeve_V1_ListAttemptsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListAttemptsReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_ListAttemptsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listAttempts(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -1082,13 +1082,10 @@ package nonisolated struct Reeve_V1_SaveFilesRequest: Sendable {
   /// the master's object storage, which gets output, files and data
   package var storage: String = String()
 
-  /// without a storage: the address of the agent that gets the data
+  /// without a storage: the address of the agent that gets the files with no other copy; empty: there is none
   package var keeper: String = String()
 
-  /// at which that agent reaches this one
-  package var address: String = String()
-
-  /// the files that the keeper gets; none: all originals
+  /// the data that the keeper gets; none: all files of the node
   package var names: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1104,12 +1101,16 @@ package nonisolated struct Reeve_V1_SaveFilesReply: Sendable {
   /// why some files have no copy yet; empty: all have one
   package var problem: String = String()
 
+  /// the nodes that have the copies of the data
+  package var keepers: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_KeepDataRequest: Sendable {
+/// Fails with RESOURCE_EXHAUSTED if the keeper has no room.
+package nonisolated struct Reeve_V1_KeepFilesRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -1129,6 +1130,14 @@ package nonisolated struct Reeve_V1_KeepDataRequest: Sendable {
   /// the user of each item
   package var owners: [String] = []
 
+  /// the incarnation of that agent's node
+  package var disk: UInt64 = 0
+
+  package var attempts: [Reeve_V1_OfferedAttempt] = []
+
+  /// lets the keeper read these attempts until it answers
+  package var ticket: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1136,10 +1145,136 @@ package nonisolated struct Reeve_V1_KeepDataRequest: Sendable {
   fileprivate var _items: Reeve_V1_DataColumns? = nil
 }
 
-package nonisolated struct Reeve_V1_KeepDataReply: Sendable {
+package nonisolated struct Reeve_V1_OfferedAttempt: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  /// the ID under which the job's files are kept
+  package var job: String = String()
+
+  package var owner: String = String()
+
+  package var attempt: UInt64 = 0
+
+  package var failed: Bool = false
+
+  /// its files; otherwise its two streams
+  package var sandbox: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_KeepFilesReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the incarnation of the keeper
+  package var disk: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ReadAttemptsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var ticket: String = String()
+
+  /// in the offer
+  package var positions: [UInt32] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_AttemptParts: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var parts: [Reeve_V1_AttemptPart] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The parts of one attempt follow each other. If its last one doesn't have `ends`, its files are gone.
+package nonisolated struct Reeve_V1_AttemptPart: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// in the offer
+  package var position: UInt32 = 0
+
+  /// a file of the sandbox, or the stream `stdout` or `stderr`; absent with `ends`
+  package var file: Reeve_V1_TaskFile {
+    get {_file ?? Reeve_V1_TaskFile()}
+    set {_file = newValue}
+  }
+  /// Returns true if `file` has been explicitly set.
+  package var hasFile: Bool {self._file != nil}
+  /// Clears the value of `file`. Subsequent reads from it will return its default value.
+  package mutating func clearFile() {self._file = nil}
+
+  /// a gap in a stream is discarded output
+  package var offset: Int64 = 0
+
+  package var data: Data = Data()
+
+  /// in place of `data`: the file of the store that has the content
+  package var published: Reeve_V1_DataColumns {
+    get {_published ?? Reeve_V1_DataColumns()}
+    set {_published = newValue}
+  }
+  /// Returns true if `published` has been explicitly set.
+  package var hasPublished: Bool {self._published != nil}
+  /// Clears the value of `published`. Subsequent reads from it will return its default value.
+  package mutating func clearPublished() {self._published = nil}
+
+  package var ends: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _file: Reeve_V1_TaskFile? = nil
+  fileprivate var _published: Reeve_V1_DataColumns? = nil
+}
+
+package nonisolated struct Reeve_V1_ListAttemptsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var job: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ListAttemptsReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the node has their streams
+  package var outputs: [UInt64] = []
+
+  package var sandboxes: [UInt64] = []
+
+  /// it keeps data that they have published
+  package var publishers: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1236,7 +1371,7 @@ package nonisolated struct Reeve_V1_ReadLogRequest: @unchecked Sendable {
     set {_uniqueStorage()._failed = newValue}
   }
 
-  /// The master can also read from an object storage. The agent answers NOT_FOUND if the attempt ended before the agent's
+  /// The master can also read a copy. The agent answers NOT_FOUND if the attempt ended before the agent's
   /// start and has left nothing here, because an earlier machine may have had the node's name.
   package var mayBeStored: Bool {
     get {_storage._mayBeStored}
@@ -1375,7 +1510,7 @@ package nonisolated struct Reeve_V1_FilesRequest: Sendable {
   /// of each path, in their order; links are not followed
   package var content: Bool = false
 
-  /// of an attempt whose node was removed: files of the store that stand for its sandbox
+  /// of an attempt whose sandbox is gone: files of the store that stand for its sandbox
   package var outputs: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3259,7 +3394,7 @@ nonisolated extension Reeve_V1_DeleteFilesReply: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SaveFilesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}storage\0\u{1}keeper\0\u{1}address\0\u{1}names\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}storage\0\u{1}keeper\0\u{2}\u{2}names\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3269,7 +3404,6 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.storage) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.keeper) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.address) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
       default: break
       }
@@ -3283,9 +3417,6 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
     if !self.keeper.isEmpty {
       try visitor.visitSingularStringField(value: self.keeper, fieldNumber: 2)
     }
-    if !self.address.isEmpty {
-      try visitor.visitSingularStringField(value: self.address, fieldNumber: 3)
-    }
     if !self.names.isEmpty {
       try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 4)
     }
@@ -3295,7 +3426,6 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
   package static func ==(lhs: Reeve_V1_SaveFilesRequest, rhs: Reeve_V1_SaveFilesRequest) -> Bool {
     if lhs.storage != rhs.storage {return false}
     if lhs.keeper != rhs.keeper {return false}
-    if lhs.address != rhs.address {return false}
     if lhs.names != rhs.names {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3304,7 +3434,7 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_SaveFilesReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SaveFilesReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}keepers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3313,6 +3443,7 @@ nonisolated extension Reeve_V1_SaveFilesReply: SwiftProtobuf.Message, SwiftProto
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.keepers) }()
       default: break
       }
     }
@@ -3322,19 +3453,23 @@ nonisolated extension Reeve_V1_SaveFilesReply: SwiftProtobuf.Message, SwiftProto
     if !self.problem.isEmpty {
       try visitor.visitSingularStringField(value: self.problem, fieldNumber: 1)
     }
+    if !self.keepers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.keepers, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SaveFilesReply, rhs: Reeve_V1_SaveFilesReply) -> Bool {
     if lhs.problem != rhs.problem {return false}
+    if lhs.keepers != rhs.keepers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_V1_KeepDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".KeepDataRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}address\0\u{1}owners\0")
+nonisolated extension Reeve_V1_KeepFilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".KeepFilesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}address\0\u{1}owners\0\u{1}disk\0\u{1}attempts\0\u{1}ticket\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3345,6 +3480,9 @@ nonisolated extension Reeve_V1_KeepDataRequest: SwiftProtobuf.Message, SwiftProt
       case 1: try { try decoder.decodeSingularMessageField(value: &self._items) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.owners) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.disk) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.attempts) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.ticket) }()
       default: break
       }
     }
@@ -3364,32 +3502,299 @@ nonisolated extension Reeve_V1_KeepDataRequest: SwiftProtobuf.Message, SwiftProt
     if !self.owners.isEmpty {
       try visitor.visitRepeatedStringField(value: self.owners, fieldNumber: 3)
     }
+    if self.disk != 0 {
+      try visitor.visitSingularFixed64Field(value: self.disk, fieldNumber: 4)
+    }
+    if !self.attempts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.attempts, fieldNumber: 5)
+    }
+    if !self.ticket.isEmpty {
+      try visitor.visitSingularStringField(value: self.ticket, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_KeepDataRequest, rhs: Reeve_V1_KeepDataRequest) -> Bool {
+  package static func ==(lhs: Reeve_V1_KeepFilesRequest, rhs: Reeve_V1_KeepFilesRequest) -> Bool {
     if lhs._items != rhs._items {return false}
     if lhs.address != rhs.address {return false}
     if lhs.owners != rhs.owners {return false}
+    if lhs.disk != rhs.disk {return false}
+    if lhs.attempts != rhs.attempts {return false}
+    if lhs.ticket != rhs.ticket {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_V1_KeepDataReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".KeepDataReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+nonisolated extension Reeve_V1_OfferedAttempt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OfferedAttempt"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}owner\0\u{1}attempt\0\u{1}failed\0\u{1}sandbox\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.owner) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.failed) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.sandbox) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    if !self.owner.isEmpty {
+      try visitor.visitSingularStringField(value: self.owner, fieldNumber: 2)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 3)
+    }
+    if self.failed != false {
+      try visitor.visitSingularBoolField(value: self.failed, fieldNumber: 4)
+    }
+    if self.sandbox != false {
+      try visitor.visitSingularBoolField(value: self.sandbox, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_KeepDataReply, rhs: Reeve_V1_KeepDataReply) -> Bool {
+  package static func ==(lhs: Reeve_V1_OfferedAttempt, rhs: Reeve_V1_OfferedAttempt) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.owner != rhs.owner {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.failed != rhs.failed {return false}
+    if lhs.sandbox != rhs.sandbox {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_KeepFilesReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".KeepFilesReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}disk\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.disk) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.disk != 0 {
+      try visitor.visitSingularFixed64Field(value: self.disk, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_KeepFilesReply, rhs: Reeve_V1_KeepFilesReply) -> Bool {
+    if lhs.disk != rhs.disk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ReadAttemptsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReadAttemptsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ticket\0\u{1}positions\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.ticket) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.positions) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.ticket.isEmpty {
+      try visitor.visitSingularStringField(value: self.ticket, fieldNumber: 1)
+    }
+    if !self.positions.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.positions, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ReadAttemptsRequest, rhs: Reeve_V1_ReadAttemptsRequest) -> Bool {
+    if lhs.ticket != rhs.ticket {return false}
+    if lhs.positions != rhs.positions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_AttemptParts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptParts"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.parts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.parts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.parts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_AttemptParts, rhs: Reeve_V1_AttemptParts) -> Bool {
+    if lhs.parts != rhs.parts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_AttemptPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptPart"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}position\0\u{1}file\0\u{1}offset\0\u{1}data\0\u{1}published\0\u{1}ends\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.position) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._file) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.offset) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._published) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.position != 0 {
+      try visitor.visitSingularUInt32Field(value: self.position, fieldNumber: 1)
+    }
+    try { if let v = self._file {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.offset != 0 {
+      try visitor.visitSingularInt64Field(value: self.offset, fieldNumber: 3)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 4)
+    }
+    try { if let v = self._published {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.ends != false {
+      try visitor.visitSingularBoolField(value: self.ends, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_AttemptPart, rhs: Reeve_V1_AttemptPart) -> Bool {
+    if lhs.position != rhs.position {return false}
+    if lhs._file != rhs._file {return false}
+    if lhs.offset != rhs.offset {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs._published != rhs._published {return false}
+    if lhs.ends != rhs.ends {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ListAttemptsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListAttemptsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ListAttemptsRequest, rhs: Reeve_V1_ListAttemptsRequest) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ListAttemptsReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListAttemptsReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}outputs\0\u{1}sandboxes\0\u{1}publishers\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.outputs) }()
+      case 2: try { try decoder.decodeRepeatedFixed64Field(value: &self.sandboxes) }()
+      case 3: try { try decoder.decodeRepeatedFixed64Field(value: &self.publishers) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.outputs.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.outputs, fieldNumber: 1)
+    }
+    if !self.sandboxes.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.sandboxes, fieldNumber: 2)
+    }
+    if !self.publishers.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.publishers, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ListAttemptsReply, rhs: Reeve_V1_ListAttemptsReply) -> Bool {
+    if lhs.outputs != rhs.outputs {return false}
+    if lhs.sandboxes != rhs.sandboxes {return false}
+    if lhs.publishers != rhs.publishers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -16,9 +16,8 @@ struct RemoveNode: Command {
 
       The tasks of the node are stopped and requeued. To let them finish, drain the node first.
 
-      Its declared outputs and uploads move to another node. If they can't, the command names them and \
-      fails. A suspect or lost node is removed without them. Logs and other files are kept only by an \
-      object storage.
+      Its logs, files, uploads and checkpoints move to other nodes. If they can't, the command fails. A \
+      suspect or lost node is removed without them.
 
       The machine can join again with a new invitation. An agent that has the cluster's token is accepted \
       again after `reeve nodes forget`.
