@@ -16,6 +16,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let cleaner: FileCleaner
   let disk: NodeDisk
   let post: @Sendable (AgentEvent) -> Void
+  /// When the files of jobs were deleted, for the copies that were on their way.
+  let deletions = LockedDictionary<JobID, ContinuousClock.Instant>()
   private let transfers = Transfers()
   private let startedAt = WallTime(Date())
 
@@ -221,6 +223,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       let reader =
         if let share { try share.read(name.path, checksum) } else { try store.read(name, checksum) }
       chunk.executable = reader.isExecutable
+      chunk.savedMicros = reader.modified.microseconds
       try await reader.send(as: "\(name)", in: chunk, to: response, from: &offset)
     } catch {
       // The file is missing or has changed. The rack scheduler must know that, because it named this node to

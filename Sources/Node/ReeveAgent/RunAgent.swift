@@ -77,6 +77,9 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
       monitorNode(opened, watch, sandboxWatch, post, in: &group)
       group.addTask { await cleaner.runUntilCancelled() }
       group.addTask { await sandboxes.saver?.runUntilCancelled(from: sandboxes, store) }
+      group.addTask(executorPreference: FileThreads.shared) {
+        await live.copier.runUntilCancelled(beside: cleaner)
+      }
       group.addTask { await live.runUntilCancelled(in: socketDirectories, log: log) }
       group.addTask { await options.sessionClient(of: runtime, log: log).runUntilCancelled() }
     }

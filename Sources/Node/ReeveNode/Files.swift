@@ -1,4 +1,5 @@
 import Glibc
+import ReeveModel
 
 /// A failed file system call.
 package struct FileError: Error, CustomStringConvertible {
@@ -82,6 +83,14 @@ enum Files {
       unwritten = unwritten.dropFirst(count)
     }
     return true
+  }
+
+  /// Sets the time of the last write to an open file, unless it is `.none`.
+  static func setModified(_ time: WallTime, of file: Int32) {
+    guard time != .none else { return }
+    let (seconds, micros) = Int(time.microseconds).quotientAndRemainder(dividingBy: 1_000_000)
+    let stamp = timespec(tv_sec: seconds, tv_nsec: max(0, micros) * 1_000)
+    futimens(file, [stamp, stamp])
   }
 
   /// Returns whether the file is open elsewhere, in any process. `file` must be open for reading and writing.

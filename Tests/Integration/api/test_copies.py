@@ -141,10 +141,14 @@ def test_a_node_that_joins_later_gets_the_files_of_an_earlier_agent(site):
     site.reeve("run", "--id=silent", "--constraint=node=n1", "--", "true")
     site.run_job("late", "n1")
     site.await_copies()
+    site.reeve("get", "late", "out/result", "--to=twice")
     site.destroy("n1")
     # The master hasn't given the node up yet.
     assert site.reeve("logs", "late") == site.ledger["late"]["stdout"]
     assert site.reeve("logs", "silent") == ""
+    wait_for("the loss of n1", lambda: site.states()["n1"] == "lost")
+    site.reeve("get", "late", "--to=twice")
+    assert "only the declared outputs are left" in site.try_reeve("get", "late", "scratch", "--to=twice").stderr
 
 
 def test_full_and_hanging_nodes_and_those_on_the_same_disk_are_passed_over(site):

@@ -13,6 +13,7 @@ def test_returning_node_reads_the_new_files(api_cluster):
     cluster = api_cluster
     join = next(line for line in cluster.reeve("nodes", "invite").splitlines() if "--join" in line).split()[-1]
     command = [cluster.program, "agent", "--name", "away", "--rack", "far", "--data", cluster.directory / "away", "--allow-root"]
+    command.append("--same-disk=node-0")
     tasks = [{"id": name, "command": f"echo %{{attempt}} | tee {name}", "outputs": [output]} for name, output in [("a", "a"), ("b", "b*")]]
     path = cluster.directory / "job.json"
     path.write_text(json.dumps({"id": "made", "tasks": tasks}))

@@ -14,9 +14,11 @@ pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "1"]
 
 
-def start_agent(cluster, name, advertised, *more_options, kept_output="1GiB"):
+def start_agent(cluster, name, advertised, kept_output="1GiB"):
     options = ["--name", name, "--data", name, "--cpus", "2", "--attribute", f"place={name}", "--keep-output", kept_output]
-    agent = cluster.start(name, "reeve", "agent", *options, *more_options, "--allow-root", "--advertise", advertised)
+    # Without second copies, each file must come from the node that wrote it.
+    options += ["--same-disk", "node-0,twin,silent,moving"]
+    agent = cluster.start(name, "reeve", "agent", *options, "--allow-root", "--advertise", advertised)
     expected = {"name": name, "state": "up", "address": advertised}
     wait_for(name, lambda: any(expected.items() <= node.items() for node in cluster.json("nodes")))
     return agent
@@ -116,7 +118,7 @@ def test_run_fails_if_output_was_discarded(cluster):
 
 
 def test_output_is_missing_until_the_agent_is_back_at_another_address(cluster):
-    agent = start_agent(cluster, "moving", "127.0.0.1:1", "--same-disk=node-0,twin,silent")
+    agent = start_agent(cluster, "moving", "127.0.0.1:1")
     command = run_unread(cluster, "moving")
     agent.kill()
     expect_incomplete_output(command, "its node is unreachable")

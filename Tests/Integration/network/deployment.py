@@ -51,13 +51,13 @@ class Deployment:
         host.reeve("login", "login")
         return host
 
-    def add_nodes(self, hosts, racks=1, cpus=4):
+    def add_nodes(self, hosts, racks=1, cpus=4, options=()):
         """Starts agents, and waits until they are up. The constraint `host=NAME` selects one."""
         invitation = self.user.reeve("nodes", "invite", "--count", len(hosts)).split()[-1]
         for index, host in enumerate(hosts):
             host.rack = f"rack-{index % racks}"
             host.options = [f"--rack={host.rack}", f"--cpus={cpus}", f"--attribute=host={host.name}", "--memory=4GiB"]
-            host.options += ["--allow-root", "--min-free-disk=0B", "--metrics=0.0.0.0:7090"]
+            host.options += ["--allow-root", "--min-free-disk=0B", "--metrics=0.0.0.0:7090", *options]
             host.serve("agent", f"--join={invitation}", *host.options)
         self.nodes += hosts
         self.wait_for_nodes(hosts, "up")

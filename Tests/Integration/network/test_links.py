@@ -61,7 +61,8 @@ def test_nodes_behind_nat_need_no_open_port(cluster):
 
 
 def test_a_node_changes_its_address_and_still_sends_files_directly(cluster):
-    [node] = cluster.add_nodes([Host("roaming")], cpus=12)
+    # Second copies for the hidden nodes would pass the server, too.
+    [node] = cluster.add_nodes([Host("roaming")], cpus=12, options=["--same-disk=hidden-0,hidden-1"])
     with Load(cluster) as load:
         node.set_address(3)
         load.expect_progress([node])

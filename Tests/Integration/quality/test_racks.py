@@ -88,7 +88,7 @@ def test_tasks_start_on_the_nodes_of_their_blocks(racks, replicas, target):
             (cluster.directory / node / str(block)).write_bytes(content)
     for node, rack in rack_of.items():
         options = [f"--cpus={CPUS_PER_NODE}", "--limits=none", "--allow-root", f"--share=blocks={cluster.directory / node}"]
-        cluster.start_agent(node, [rack], *options)
+        cluster.start_agent(node, [rack], *options, f"--same-disk={','.join(rack_of)}")
     cluster.wait_for_nodes(NODES, files=BLOCKS_PER_NODE * replicas)
 
     seconds = [round(chance.uniform(1, 3), 2) for _ in holders]

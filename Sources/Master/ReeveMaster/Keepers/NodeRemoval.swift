@@ -89,10 +89,11 @@ struct NodeRemoval {
     let candidates = others.filter { $0.status.name == lastKeeper }.keepers(ofBytes: 0, on: disks)
     let keeper = candidates.first ?? others.keepers(ofBytes: bytes, on: disks).first
     do { return (files.count, try await runtime.nodes.copyData(from: node, to: keeper)) } catch {
-      let data = files.isEmpty ? "" : "\(Self.describe(files.map(\.item.name))) (\(Amounts.size(bytes))) and "
       let reason = (error as? RPCError)?.message ?? "\(error)"
-      let remedy = keeper == nil ? "add a node outside of pools or free some space" : "try again"
-      throw rejection(losing: "\(data)the logs, files and checkpoints that only it has", reason, remedy)
+      let loss = "the logs, files and checkpoints that only it has"
+      guard keeper == nil else { throw rejection(losing: loss, reason, "try again, add a node") }
+      let data = files.isEmpty ? "" : "\(Self.describe(files.map(\.item.name))) (\(Amounts.size(bytes))) and "
+      throw rejection(losing: data + loss, reason, "add a node outside of pools or free some space")
     }
   }
 

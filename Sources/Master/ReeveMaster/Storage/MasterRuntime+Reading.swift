@@ -60,7 +60,12 @@ extension MasterRuntime {
         return try await read(request, on: keeper, handle)
       }
       if let outputs = await findOutputs(for: request) {
-        return try await read(outputs.request, on: outputs.node, handle)
+        do { return try await read(outputs.request, on: outputs.node, handle) } catch let error as RPCError
+          where error.code == .notFound
+        {
+          let loss = "only the declared outputs are left of its sandbox on node \(node.quoted)"
+          throw RPCError(code: .notFound, message: "\(error.message), and \(loss)")
+        }
       }
     }
     // The agent knows best whether the attempt has left nothing, or why its files were removed.

@@ -92,11 +92,15 @@ struct DataFetcher: Sendable {
     try await FetchTimeouts.withoutSilence { onProgress in
       var file = try IncomingFile(item, in: store, isKept: isKept)
       var isExecutable = false
+      var modified = WallTime.none
       for try await chunk in answer.messages {
         onProgress.value = BootClock.boot()
         try file.append([UInt8](chunk.data), at: Int64(clamping: chunk.offset))
         isExecutable = chunk.executable
+        modified = WallTime(microseconds: chunk.savedMicros)
       }
+      // `reeve get` knows a file that it has fetched before by its size and time.
+      if isKept { file.setModified(modified) }
       try file.finish(isExecutable: isExecutable, isCopy: !isKept)
     }
   }

@@ -75,11 +75,12 @@ struct DiskUsageMonitor: Sendable {
       var victims: [AttemptID] = []
       if pressure > lastPressure || pressure != .normal && roomDue <= clock.now {
         let start = clock.now
-        victims = await makeRoom()
+        let (attempts, moveTime) = await makeRoom()
+        victims = attempts
         // Tasks may fail while the disk is low, so measuring may take half of a CPU then.
         let (shortest, factor): (Duration, Int) =
           pressure == .low ? (.milliseconds(400), 1) : (.seconds(10), Self.pauseFactor)
-        roomDue = clock.now + max(shortest, (clock.now - start) * factor)
+        roomDue = clock.now + max(shortest, (clock.now - start - moveTime) * factor)
       }
       var usages: [AttemptID: DiskUse] = [:]
       if attemptsDue <= clock.now, victims.isEmpty {
@@ -113,7 +114,7 @@ struct DiskUsageMonitor: Sendable {
   }
 
   /// Lets other nodes take the files of jobs that this one is about to remove.
-  @concurrent private func moveAway(_ victims: [NodeDisk.Holding]) async {
+  @concurrent private func moveAway(_ victims: [NodeDisk.Holding], after sample: DiskSample) async {
     let jobs = victims.compactMap { victim -> JobID? in
       guard case .files(let files) = victim.item else { return nil }
       switch files.content {
@@ -122,6 +123,8 @@ struct DiskUsageMonitor: Sendable {
       }
     }
     guard !jobs.isEmpty, disk.sandboxes.saver == nil else { return }
+    // The attempts that are filling the disk must not continue meanwhile.
+    if !sample.victims.isEmpty { post(.diskMeasured(sample)) }
     await withTaskGroup(of: Void.self) { [copier = processes.live.copier] group in
       group.addTask { _ = await copier.evacuate(Set(jobs), askingWithin: Self.answerTimeout) }
       group.addTask { try? await Task.sleep(for: Self.moveTimeout) }
@@ -131,8 +134,8 @@ struct DiskUsageMonitor: Sendable {
   }
 
   /// Removes the files that `DiskEviction` chooses.
-  /// - Returns: the attempts to stop.
-  @concurrent private func makeRoom() async -> [AttemptID] {
+  /// - Returns: the attempts to stop, and the time for which other nodes were taking files.
+  @concurrent private func makeRoom() async -> (attempts: [AttemptID], moveTime: Duration) {
     let archive = disk.sandboxes.archive
     archive.closeGroups(after: NodeDisk.shortestStay)
     let answer = await askMaster()
@@ -141,7 +144,9 @@ struct DiskUsageMonitor: Sendable {
     let before = disk.sample()
     let holdings = disk.holdings(unneededSets: answer.unneededSets)
     // The files of a group that was renamed meanwhile weren't counted.
-    guard Set(groups).isSubset(of: archive.groups), let before, var sample = disk.sample() else { return [] }
+    guard Set(groups).isSubset(of: archive.groups), let before, var sample = disk.sample() else {
+      return ([], .zero)
+    }
     // Space that was taken during the measurement may not be counted against its user yet.
     sample.free = before.free.union(sample.free)
     let isShared = answer.hasSeveralUsers || Set(holdings.map(\.user)).subtracting([""]).count > 1
@@ -152,25 +157,28 @@ struct DiskUsageMonitor: Sendable {
       isShared: isShared
     )
     let victims = eviction.victims
-    await moveAway(victims)
-    var attempts: [AttemptID] = []
     for victim in victims {
-      switch victim.item {
-      case .attempt(let attempt, let tag):
-        disk.recordVictim(attempt, tag, victim.use, sample)
-        attempts.append(attempt)
-      case .files(let files):
-        for event in disk.remove(files) { post(event) }
-        if files.content == .checkpoints { processes.live.checkpoints.recordEviction(of: files.paths) }
-        disk.log.notice(
-          "files removed early",
-          metadata: [
-            "user": "\(victim.user)", "files": "\(files.owner?.text ?? "remains")",
-            "used": "\(victim.use.words(in: sample))",
-          ]
-        )
-      }
+      guard case .attempt(let attempt, let tag) = victim.item else { continue }
+      disk.recordVictim(attempt, tag, victim.use, sample)
+      sample.victims.append(attempt)
     }
-    return attempts
+    let moveStart = ContinuousClock.now
+    await moveAway(victims, after: sample)
+    let moveTime = ContinuousClock.now - moveStart
+    for victim in victims { remove(victim, sample) }
+    return (sample.victims, moveTime)
+  }
+
+  private func remove(_ victim: NodeDisk.Holding, _ sample: DiskSample) {
+    guard case .files(let files) = victim.item else { return }
+    for event in disk.remove(files) { post(event) }
+    if files.content == .checkpoints { processes.live.checkpoints.recordEviction(of: files.paths) }
+    disk.log.notice(
+      "files removed early",
+      metadata: [
+        "user": "\(victim.user)", "files": "\(files.owner?.text ?? "remains")",
+        "used": "\(victim.use.words(in: sample))",
+      ]
+    )
   }
 }

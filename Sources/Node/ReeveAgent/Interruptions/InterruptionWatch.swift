@@ -13,8 +13,8 @@ final class InterruptionWatch: Sendable {
     /// The core has no attempt left, and waits for the last copies.
     var isHandingOver = false
     var isHandedOver = false
-    /// Whether the logs, results and sandboxes are on other nodes, as far as any node can take them.
-    var isEvacuated = false
+    /// Why some logs, results or sandboxes are only on this node. Empty: none are. `nil`: their move hasn't ended.
+    var evacuationProblem: String?
     /// Whether the last question to the metadata service has failed.
     var isServiceFailing = false
   }
@@ -195,19 +195,18 @@ final class InterruptionWatch: Sendable {
   }
 
   /// Moves the logs, results and sandboxes to other nodes, unless an object storage gets them.
-  /// - Returns: Whether another try would be useless.
+  /// - Returns: Whether none is left.
   private func evacuate() async -> Bool {
-    if state.withLock({ $0.isEvacuated }) { return true }
+    let lastProblem = state.withLock { $0.evacuationProblem }
     var problem = ""
-    if saver == nil {
+    if saver == nil, lastProblem != "" {
       problem = await withTaskExecutorPreference(FileThreads.shared) { await copier.evacuate().problem }
     }
-    if !problem.isEmpty {
+    if !problem.isEmpty, lastProblem == nil {
       log.warning("logs and files of tasks not moved", metadata: ["reason": "\(problem)"])
     }
-    let isEvacuated = problem.isEmpty || !copier.hasKeepers
-    state.withLock { $0.isEvacuated = isEvacuated && $0.isHandingOver }
-    return isEvacuated
+    state.withLock { if $0.isHandingOver { $0.evacuationProblem = problem } }
+    return problem.isEmpty
   }
 
   // MARK: The agent's end
@@ -248,7 +247,10 @@ final class InterruptionWatch: Sendable {
   private func awaitHandOver() async -> Bool {
     var completeSince: ContinuousClock.Instant?
     while state.withLock({ $0.notice?.timeLeft ?? .zero }) > Self.exitTime {
-      let isComplete = state.withLock { $0.isHandedOver && $0.isEvacuated } && supervision.areResultsStored
+      // Without any keeper, waiting would only delay the end of the machine.
+      let isEvacuated =
+        state.withLock { $0.evacuationProblem }.map { $0.isEmpty || !copier.hasKeepers } ?? false
+      let isComplete = isEvacuated && state.withLock { $0.isHandedOver } && supervision.areResultsStored
       completeSince = isComplete ? completeSince ?? .now : nil
       if let completeSince, .now - completeSince >= Self.reportWait { return true }
       do { try await Task.sleep(for: Self.reportWait) } catch { break }

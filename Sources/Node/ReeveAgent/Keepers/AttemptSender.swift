@@ -4,6 +4,7 @@ import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 
 /// Sends outputs and sandboxes to a keeper, with the parts of many small attempts in one message.
 struct AttemptSender {
@@ -34,20 +35,28 @@ struct AttemptSender {
   /// Sends the items at some positions of the offer. Those that were removed meanwhile get no end.
   /// - Throws: An error of the disk or of the stream.
   mutating func send(_ positions: [UInt32]) async throws {
+    var skippedItems: Set<KeptItem> = []
     for next in positions where next < offer.items.count {
       position = next
       let item = offer.items[Int(next)]
       guard let attempt = item.attempt else { continue }
-      if sandboxes.archive.has(item) {
+      let isStored = sandboxes.archive.has(item)
+      if isStored {
         if item.isSandbox { try await sendSandbox(of: attempt) } else { try await sendOutput(of: attempt) }
-        // The keeper must not take the remains of removed files for the whole.
-        guard sandboxes.archive.has(item) else { continue }
-      } else if item != .silence(attempt) {
-        continue
       }
-      try await add(.with { $0.ends = true })
+      // The keeper must not take the remains of removed files for the whole.
+      if isStored ? sandboxes.archive.has(item) : item.isSilence {
+        try await add(.with { $0.ends = true })
+      } else {
+        skippedItems.insert(item)
+      }
     }
     try await flush()
+    // An item also seems gone if its pack can't be opened.
+    guard !skippedItems.isEmpty,
+      try !skippedItems.isDisjoint(with: sandboxes.archive.items(of: Set(skippedItems.map(\.job))))
+    else { return }
+    throw DataError(.system, "the output of a task can't be read now")
   }
 
   private mutating func sendOutput(of attempt: ArchivedAttempt) async throws {

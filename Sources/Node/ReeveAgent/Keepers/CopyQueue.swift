@@ -15,7 +15,7 @@ final class CopyQueue: FileKeeping {
     /// Items that a review has found, or that have lost their copy. They give way to fresh ones.
     var backlog: [KeptItem] = []
     /// Items that no keeper has taken. They wait for the next list of keepers.
-    var refused: [KeptItem] = []
+    var refused: Set<KeptItem> = []
     var pass: (task: Task<Void, Never>, jobs: Set<JobID>)?
 
     var count: Int { fresh.count + backlog.count + refused.count }
@@ -81,9 +81,7 @@ final class CopyQueue: FileKeeping {
   /// The waiting attempts that have printed nothing. The disk doesn't show them.
   var silences: [KeptItem] {
     let waiting = state.withLock { $0.lanes[.outputs] } ?? Waiting()
-    return (waiting.fresh + waiting.backlog + waiting.refused).filter {
-      if case .silence = $0 { true } else { false }
-    }
+    return (waiting.fresh + waiting.backlog + Array(waiting.refused)).filter(\.isSilence)
   }
 
   /// Whether a review is needed, which the caller must then make.
@@ -111,7 +109,9 @@ final class CopyQueue: FileKeeping {
       let task = Task(name: "copy files", executorPreference: FileThreads.shared) {
         let refused = await copy(items)
         let hasBacklog = self.state.withLock { state in
-          state.lanes[lane]?.refused += refused
+          // The disk limits the number of all other items.
+          let isCrowded = state.lanes[lane]?.refused.count ?? 0 > Self.freshMax
+          state.lanes[lane]?.refused.formUnion(refused.filter { !isCrowded || !$0.isSilence })
           state.lanes[lane]?.pass = nil
           return state.lanes[lane]?.backlog.isEmpty == false
         }
@@ -126,10 +126,10 @@ final class CopyQueue: FileKeeping {
     for pass in passes { pass.task.cancel() }
     for pass in passes { await pass.task.value }
     state.withLock { state in
-      for lane in Lane.allCases {
+      for (lane, waiting) in state.lanes {
         state.lanes[lane]?.fresh.removeAll { $0.job == job }
         state.lanes[lane]?.backlog.removeAll { $0.job == job }
-        state.lanes[lane]?.refused.removeAll { $0.job == job }
+        state.lanes[lane]?.refused = waiting.refused.filter { $0.job != job }
       }
     }
   }

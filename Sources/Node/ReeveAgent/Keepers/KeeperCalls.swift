@@ -5,6 +5,7 @@ import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 
 /// Offers items of this node to other nodes, which fetch those that they lack.
 final class KeeperCalls: Sendable {
@@ -55,7 +56,8 @@ final class KeeperCalls: Sendable {
     var outcome = Outcome()
     var problem = "no other node can take them"
     var workingKeepers = keepers
-    nextBatch: for batch in batches(of: items) {
+    var waitingBatches = Array(batches(of: items).reversed())
+    nextBatch: while let batch = waitingBatches.popLast() {
       for keeper in workingKeepers where !Task.isCancelled {
         do {
           ledger.record(batch, on: try await offer(batch, to: keeper))
@@ -69,31 +71,37 @@ final class KeeperCalls: Sendable {
           if !concernsBatch { workingKeepers.removeAll { $0 == keeper } }
         }
       }
+      // One sandbox that fits nowhere must not hold back those of other users.
+      if batch.count > 1, batch[0].isSandbox, !workingKeepers.isEmpty, !Task.isCancelled {
+        waitingBatches += [Array(batch[(batch.count / 2)...]), Array(batch[..<(batch.count / 2)])]
+        continue
+      }
       outcome.refused += batch
       outcome.problem = problem
     }
     return outcome
   }
 
-  /// Each batch has only data or only attempts. Data comes first, because sandboxes refer to it.
+  /// Each batch has one kind of item. Outputs come first, because they are small, and sandboxes refer to data.
   private func batches(of items: [KeptItem]) -> [[KeptItem]] {
-    var batches: [[KeptItem]] = []
-    var bytes = Int64.max
-    for item in items.compactMap({ $0.dataName.flatMap(store.item) }) {
-      if item.size > Self.batchLimits.bytes - bytes || batches.last?.count == Self.batchLimits.count {
-        batches.append([])
-        bytes = 0
-      }
-      batches[batches.count - 1].append(.data(item.name))
-      bytes += item.size
-    }
-    // A sandbox that fits nowhere must not hold outputs back.
-    for attempts in [items.filter { $0.attempt != nil && !$0.isSandbox }, items.filter(\.isSandbox)] {
-      batches += stride(from: 0, to: attempts.count, by: Self.batchLimits.count).map {
+    func split(_ attempts: [KeptItem]) -> [[KeptItem]] {
+      stride(from: 0, to: attempts.count, by: Self.batchLimits.count).map {
         Array(attempts[$0...].prefix(Self.batchLimits.count))
       }
     }
-    return batches
+    var dataBatches: [[KeptItem]] = []
+    var bytes: Int64 = 0
+    for item in items.compactMap({ $0.dataName.flatMap(store.item) }) {
+      let isFull = dataBatches.last?.count ?? .max >= Self.batchLimits.count
+      if isFull || bytes + item.size > Self.batchLimits.bytes {
+        dataBatches.append([])
+        bytes = 0
+      }
+      dataBatches[dataBatches.count - 1].append(.data(item.name))
+      bytes += item.size
+    }
+    let outputs = items.filter { $0.attempt != nil && !$0.isSandbox }
+    return split(outputs) + dataBatches + split(items.filter(\.isSandbox))
   }
 
   /// - Returns: The keeper's disk.

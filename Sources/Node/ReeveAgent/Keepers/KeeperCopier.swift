@@ -6,6 +6,7 @@ import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 
 /// Keeps a second copy of this node's logs and results on other nodes, its keepers.
 ///
@@ -57,7 +58,7 @@ final class KeeperCopier: Sendable {
   private var queue: CopyQueue? { sandboxes.keeping as? CopyQueue }
 
   /// Copies new items, and replaces lost copies, until cancelled. Give its task `FileThreads`.
-  @concurrent func runUntilCancelled() async {
+  @concurrent func runUntilCancelled(beside cleaner: FileCleaner) async {
     guard let queue else { return }
     // A node that has nothing never asks the master.
     var hasItems = !sandboxes.archive.groups.isEmpty || !store.originals.isEmpty
@@ -78,7 +79,7 @@ final class KeeperCopier: Sendable {
       if checkDue <= .now {
         checkDue = .now + Self.checkInterval
         queue.requestReview()
-        Task(name: "check copies", executorPreference: FileThreads.shared) { await self.checkCopies() }
+        Task(name: "check copies", executorPreference: FileThreads.shared) { await self.checkCopies(cleaner) }
       }
       if queue.takeReview() { review(into: queue) }
       for lane in CopyQueue.Lane.allCases { queue.startPass(on: lane) { await self.copy($0) } }
@@ -139,9 +140,13 @@ final class KeeperCopier: Sendable {
   }
 
   /// Replaces the copies that a living partner has lost, to damage or to a full disk.
-  private func checkCopies() async {
-    guard let items = try? items().filter({ !$0.isSandbox && $0.dataName?.isUpload != true }) else { return }
-    queue?.addBacklog(await secure(items).refused)
+  private func checkCopies(_ cleaner: FileCleaner) async {
+    guard let items = try? items().filter({ !$0.isSandbox && $0.dataName?.isUpload != true }),
+      let needs = try? await cleaner.ask(Array(Set(items.map(\.job))), withInputs: false)
+    else { return }
+    // Otherwise two partners would give each other an expired log back forever.
+    let keptJobs = Set(needs.unfinished + needs.recent)
+    queue?.addBacklog(await secure(items.filter { keptJobs.contains($0.job) }).refused)
   }
 
   /// Makes sure that other nodes have everything of some jobs, with the sandboxes, because this one will lose it.

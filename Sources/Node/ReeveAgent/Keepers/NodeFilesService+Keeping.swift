@@ -6,6 +6,7 @@ import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 
 // Keeps copies for other nodes, and serves the files that this node offers to its own keepers.
 extension NodeFilesService {
@@ -16,6 +17,7 @@ extension NodeFilesService {
     request: Reeve_V1_KeepFilesRequest,
     context: ServerContext
   ) async throws -> Reeve_V1_KeepFilesReply {
+    let start = ContinuousClock.now
     let source = try NodeAddress(parsing: request.address)
     let data = try [DataItem](wire: request.items)
     let attempts = try request.attempts.map { try KeptItem(wire: $0) }
@@ -27,8 +29,8 @@ extension NodeFilesService {
       try await withTaskExecutorPreference(FileThreads.shared) {
         // Also after an error: the sender may have died, and those items that have arrived need a new partner.
         defer { live.copier.calls.ledger.record(data.map { .data($0.name) } + attempts, on: request.disk) }
-        if !data.isEmpty { try await fetcher.adoptOriginals(data, from: source) }
-        try await adopt(attempts, from: source, ticket: request.ticket)
+        if !data.isEmpty { try await adopt(data, from: source, offeredAt: start) }
+        try await adopt(attempts, from: source, ticket: request.ticket, offeredAt: start)
       }
     } catch let error as DataError { throw RPCError(error) } catch let error as FileError {
       throw RPCError(code: .internalError, message: "\(error)")
@@ -49,8 +51,33 @@ extension NodeFilesService {
     throw RPCError(code: .resourceExhausted, message: "its disk is nearly full")
   }
 
+  private func wasDeleted(_ job: JobID, since start: ContinuousClock.Instant) -> Bool {
+    deletions[job].map { $0 >= start } ?? false
+  }
+
+  /// Fetches the data that the store lacks.
+  @concurrent private func adopt(
+    _ data: [DataItem],
+    from source: NodeAddress,
+    offeredAt start: ContinuousClock.Instant
+  )
+    async throws
+  {
+    defer {
+      let deletedNames = data.map(\.name).filter { wasDeleted(JobID($0.set), since: start) }
+      store.drop(deletedNames)
+      if !deletedNames.isEmpty { post(.dataLost(deletedNames)) }
+    }
+    try await fetcher.adoptOriginals(data, from: source)
+  }
+
   /// Fetches the offered attempts that the archive lacks.
-  @concurrent private func adopt(_ items: [KeptItem], from source: NodeAddress, ticket: String) async throws {
+  @concurrent private func adopt(
+    _ items: [KeptItem],
+    from source: NodeAddress,
+    ticket: String,
+    offeredAt start: ContinuousClock.Instant
+  ) async throws {
     let request = Reeve_V1_ReadAttemptsRequest.with {
       $0.ticket = ticket
       $0.positions = items.indices.filter { !sandboxes.archive.has(items[$0]) }.map { UInt32($0) }
@@ -65,7 +92,8 @@ extension NodeFilesService {
     defer { sandboxes.archive.delete(directory) }
     try await fetcher.membership.dialer.withChannel(to: source) { channel in
       try await Reeve_V1_NodeFiles.Client(wrapping: channel).readAttempts(request, options: callOptions) {
-        try sandboxes.archive.adopt(await receive(items, $0.messages, from: source, in: directory))
+        let copies = try await receive(items, $0.messages, from: source, in: directory)
+        try sandboxes.archive.adopt(copies.filter { !wasDeleted($0.attempt.job, since: start) })
       }
     }
   }
@@ -94,7 +122,7 @@ extension NodeFilesService {
         for published in try [DataItem](wire: part.published) where item.isSandbox {
           if store.item(published.name) != published {
             try checkRoom(for: published.size)
-            try await fetcher.adoptOriginals([published], from: source)
+            try await adopt([published], from: source, offeredAt: .now)
           }
           try incoming.link(published.name, from: store)
         }

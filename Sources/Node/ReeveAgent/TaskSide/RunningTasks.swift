@@ -104,7 +104,7 @@ struct RunningTasks: Sendable {
     )
   }
 
-  /// Measures usage, serves requests of tasks, copies their results and deletes old checkpoints, until the agent ends.
+  /// Measures usage, serves requests of tasks and deletes old checkpoints, until the agent ends.
   /// - Parameters:
   ///   - directories: The directories that get a socket for tasks.
   ///   - log: The agent's log.
@@ -116,7 +116,6 @@ struct RunningTasks: Sendable {
       group.addTask { await resizing.runUntilCancelled() }
       group.addTask { await interruptions.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
-      group.addTask(executorPreference: FileThreads.shared) { await copier.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await secondCopies?.nodes.sweep() }
     }
   }

@@ -49,7 +49,8 @@ extension AttemptArchive {
         let ending = [".stdout", ".stderr", ".slot"].first { name.hasSuffix($0) } ?? ""
         guard let id = AttemptID(text: name.dropLast(ending.count)) else { continue }
         if ending.isEmpty || ending == ".slot" { items.insert(.sandbox(attempt(id, inJob: job))) }
-        if !ending.isEmpty { items.insert(.output(attempt(id, inJob: job))) }
+        let output = KeptItem.output(attempt(id, inJob: job))
+        if !ending.isEmpty, ending != ".slot" || has(output) { items.insert(output) }
       }
     }
   }

@@ -5,7 +5,7 @@ package import ReeveModel
 ///
 /// The other node chooses all names, so no link is followed.
 package struct IncomingAttempt: Sendable {
-  let attempt: ArchivedAttempt
+  package let attempt: ArchivedAttempt
   let isSandbox: Bool
   /// The sandbox, or the place of long streams.
   let directory: String
@@ -86,9 +86,8 @@ package struct IncomingAttempt: Sendable {
     // The size comes first, because a stream may end with discarded output.
     guard ftruncate(descriptor, off_t(file.size)) == 0, Files.write(bytes[...], to: descriptor, at: offset)
     else { return false }
-    let (seconds, micros) = Int(file.modified.microseconds).quotientAndRemainder(dividingBy: 1_000_000)
-    let time = timespec(tv_sec: seconds, tv_nsec: max(0, micros) * 1_000)
-    return file.modified == .none || futimens(descriptor, [time, time]) == 0
+    Files.setModified(file.modified, of: descriptor)
+    return true
   }
 
   private static func failure(at path: String) -> DataError {

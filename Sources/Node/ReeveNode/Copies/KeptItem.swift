@@ -29,6 +29,7 @@ package enum KeptItem: Hashable, Sendable {
   /// `nil`: the item belongs to an attempt.
   package var dataName: DataName? { if case .data(let name) = self { name } else { nil } }
 
+  package var isSilence: Bool { if case .silence = self { true } else { false } }
   package var isSandbox: Bool { if case .sandbox = self { true } else { false } }
 }
 

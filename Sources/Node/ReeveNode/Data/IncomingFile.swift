@@ -57,6 +57,9 @@ package struct IncomingFile: ~Copyable, Sendable {
     offset += Int64(bytes.count)
   }
 
+  /// Gives the file the time of its original, after the last `append`.
+  package func setModified(_ time: WallTime) { Files.setModified(time, of: file) }
+
   /// Verifies the file and moves it into the store.
   /// - Parameters:
   ///   - isExecutable: whether the file is a program.

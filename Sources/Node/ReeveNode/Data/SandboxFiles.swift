@@ -109,6 +109,8 @@ struct SandboxFiles {
     case ELOOP:
       DataError(.missing, "\(path.quoted) is a symbolic link or lies below one, and links aren't followed")
     case ENOENT: DataError(.missing, "\(path.quoted) not found")
+    case EMFILE, ENFILE, ENOMEM, EIO:
+      DataError(.system, "\(path.quoted) can't be opened: \(String(cString: strerror(errno)))")
     default: DataError(.missing, "\(path.quoted) can't be opened: \(String(cString: strerror(errno)))")
     }
   }
