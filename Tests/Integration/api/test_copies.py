@@ -14,8 +14,8 @@ from support import PATIENCE_SECONDS, wait_for
 
 pytestmark = pytest.mark.api
 
-FAULTS = int(os.environ.get("REEVE_COPY_FAULTS", "4"))
-SEED = int(os.environ.get("REEVE_COPY_SEED", "1"))
+FAULTS = int(os.environ.get("REEVE_CHAOS_COPY_FAULTS", "4"))
+SEED = int(os.environ.get("REEVE_CHAOS_COPY_SEED", "1"))
 
 
 class Site(Nodes):
